@@ -79,8 +79,8 @@ func memberDeclaration(p *v1.Pod) declaration {
 		Queue: queueNamed(p), Created: p.CreationTimestamp.Time, OwnerIsPeer: w.kind == kindKueue,
 	}}
 	if w.owner.UID == string(p.UID) && !d.gang.OwnerIsPeer {
-		d.broken = fmt.Errorf("the pod has the annotation %s, but no controller whose pods could be its fellow members; "+
-			"let a Job make it, name a PodGroup instead, or leave the annotation out", key)
+		d.broken = fmt.Errorf("the pod has the annotation %s, but no controller that creates the other members; "+
+			"use a Job, name a PodGroup instead, or remove the annotation", key)
 		return d
 	}
 	n, err := strconv.Atoi(*text)

@@ -179,8 +179,8 @@ func TestPodWithoutAControllerHasNoFellowMembers(t *testing.T) {
 		events, _ := s.take()
 		refused, ok := events[0].(core.GangRefused)
 		if !ok || refused.Owner.Name != "p" || refused.Owner.Kind != "Pod" ||
-			refused.Verdict.Detail != "the pod has the annotation muster.sh/gang-members, but no controller whose pods could be its fellow members; "+
-				"let a Job make it, name a PodGroup instead, or leave the annotation out" {
+			refused.Verdict.Detail != "the pod has the annotation muster.sh/gang-members, but no controller that creates the other members; "+
+				"use a Job, name a PodGroup instead, or remove the annotation" {
 			t.Errorf("%s: emitted %v", name, events)
 		}
 	}

@@ -106,6 +106,9 @@ func versionTable(ms *v1alpha1.Microservice, versions []servicespec.VersionSumma
 	for _, v := range versions {
 		if r := ms.Status.Rollout; r != nil { // The stable pods can have a version that has not served successfully yet.
 			v.Serving = v.Number == r.From
+			if r.Weight == 100 {
+				v.Serving = v.Number == r.Version
+			}
 		}
 		if v.Serving && hasReadyPods {
 			v.Image += " (serving)"

@@ -35,3 +35,11 @@ func TestAVersionWithoutReadyPodsIsNotServing(t *testing.T) {
 		}
 	}
 }
+
+func TestTheVersionWithAllRequestsIsServing(t *testing.T) {
+	ms := &v1alpha1.Microservice{Status: v1alpha1.MicroserviceStatus{Ready: "2/2", Rollout: &v1alpha1.MicroserviceTrial{From: 1, Version: 2, Weight: 100}}}
+	rows := versionTable(ms, []servicespec.VersionSummary{{Number: 1, Image: "shop:1"}, {Number: 2, Image: "shop:2"}}).Rows
+	if old, next := rows[0].Cells[2], rows[1].Cells[2]; old != "shop:1" || next != "shop:2 (serving)" {
+		t.Errorf("got %s and %s", old, next)
+	}
+}

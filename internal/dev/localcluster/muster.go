@@ -46,7 +46,7 @@ func musterObjects(spec *Spec) (objects []*unstructured.Unstructured, err error)
 				return nil, err
 			}
 			add(hostRoles(scheduler.User, values, "scheduler-rbac"))
-			add(hostPolicies(scheduler.User, values, "grace-period-policy", "charge-policy", "share-warning"))
+			add(hostPolicies(scheduler.User, values, "grace-period-policy", "charge-policy", "job-warnings"))
 			if spec.hasMutatingPolicies() {
 				add(hostPolicies(scheduler.User, values, "interrupted-pods"))
 			}

@@ -1,5 +1,5 @@
 {{- include "muster.defaults" . -}}
-{{- $name := printf "%s-gpu-share" (include "muster.scheduler" .) }}
+{{- $name := printf "%s-job-warnings" (include "muster.scheduler" .) }}
 {{- $labels := include "muster.componentLabels" (list . "scheduler") }}
 # The pod template of a Job is immutable, so only the client can convert a share to a resource claim, or name the scheduler.
 apiVersion: admissionregistration.k8s.io/v1

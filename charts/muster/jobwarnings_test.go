@@ -17,7 +17,7 @@ import (
 )
 
 func TestAJobThatOnlyTheClientCanCorrectGetsAWarning(t *testing.T) {
-	objects, err := chartrender.Objects("muster", "{}", "share-warning")
+	objects, err := chartrender.Objects("muster", "{}", "job-warnings")
 	if err != nil {
 		t.Fatal(err)
 	}
