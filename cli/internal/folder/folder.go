@@ -2,14 +2,12 @@
 package folder
 
 import (
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -147,7 +145,7 @@ func (f *Folder) exclusion(e *tarfile.Entry) string {
 		return "Git data and caches"
 	case isEnvironment:
 		return "virtual environments"
-	case credentials.MatchString(name), mode.IsRegular() && isPrivateKey(e):
+	case credentials.MatchString(name), mode.IsRegular() && hasPrivateKey(e.Path):
 		return "credentials"
 	case mode&fs.ModeSymlink != 0:
 		if e.Link = f.targetOf(e.Path); e.Link == "" {
@@ -170,27 +168,4 @@ func (f *Folder) targetOf(link string) string {
 	}
 	relative, _ := filepath.Rel(filepath.Dir(link), target) // Both paths are absolute.
 	return filepath.ToSlash(relative)
-}
-
-// credentials matches the usual names of files and directories with secrets.
-var credentials = regexp.MustCompile(`^\.env|\.env$|^\.(aws|kube|ssh|netrc|pypirc|git-credentials)$`)
-
-// privateKey matches a key in the formats PEM, OpenSSH, PGP and PuTTY, also in a JSON string. Code that only names a format has
-// no key data.
-var privateKey = regexp.MustCompile(`(?s)PRIVATE KEY( BLOCK)?-----.{0,300}[A-Za-z0-9+/]{60}|^PuTTY-User-Key-File-`)
-
-func isPrivateKey(e *tarfile.Entry) bool {
-	const maxKeyFile = 64 << 10
-	if e.Info.Size() > maxKeyFile {
-		return false
-	}
-	data, _ := os.ReadFile(e.Path) // Pack reports a file that cannot be read.
-	_, notPKCS1 := x509.ParsePKCS1PrivateKey(data)
-	_, notPKCS8 := x509.ParsePKCS8PrivateKey(data)
-	_, notEC := x509.ParseECPrivateKey(data)
-	if notPKCS1 == nil || notPKCS8 == nil || notEC == nil {
-		return true
-	}
-	data = userfile.Content(data)
-	return (strings.Contains(string(data), "PRIVATE KEY") || strings.HasPrefix(string(data), "PuTTY")) && privateKey.Match(data)
 }
