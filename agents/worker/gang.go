@@ -127,7 +127,11 @@ func (m *member) follow(ctx context.Context, conn net.Conn) *Outcome {
 			return &o.Cause
 		case actionRun:
 			if m.counts = o.counts; m.Restarts > 0 {
-				fmt.Fprintf(m.log, "muster: restarting all workers (%d of %d retries used): %s\n", m.Failures, m.Retries, o.Cause.Error)
+				used := "no retry used"
+				if m.Failures > 0 {
+					used = fmt.Sprintf("%d of %d retries used", m.Failures, m.Retries)
+				}
+				fmt.Fprintf(m.log, "muster: restarting all workers (%s): %s\n", used, o.Cause.Error)
 			}
 			running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 			stop, idle = cancel, make(chan struct{})

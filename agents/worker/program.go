@@ -1,13 +1,17 @@
 package worker
 
 import (
+	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -51,7 +55,7 @@ func runProgram(ctx context.Context, children *reaper.Reaper, cmd *exec.Cmd) Out
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, input, &syscall.SysProcAttr{Setpgid: true}
 	ended, err := children.Start(cmd)
 	if _ = input.Close(); err != nil {
-		return Outcome{Code: notFound, Error: fmt.Sprintf("cannot start the command: %v", err), At: time.Now()}
+		return Outcome{Code: notFound, Error: "cannot start the command: " + whyNotStarted(cmd.Path, err), At: time.Now()}
 	}
 	var seen exceptions
 	var copying sync.WaitGroup
@@ -93,6 +97,23 @@ func runProgram(ctx context.Context, children *reaper.Reaper, cmd *exec.Cmd) Out
 		_ = pause.For(ctx, causeLead) // The report stops the peer, which may not have printed its exception yet.
 	}
 	return o
+}
+
+// whyNotStarted explains an error of exec. The kernel reports a missing interpreter as if the script were missing.
+func whyNotStarted(path string, err error) string {
+	file, notOpened := os.Open(path)
+	if notOpened != nil {
+		return err.Error()
+	}
+	defer file.Close()
+	first, _ := bufio.NewReader(io.LimitReader(file, 256)).ReadString('\n') // A short line is complete.
+	switch {
+	case !errors.Is(err, fs.ErrNotExist) || !strings.HasPrefix(first, "#!"):
+		return err.Error()
+	case strings.HasSuffix(first, "\r\n"):
+		return path + " has Windows line endings; save it with LF line endings"
+	}
+	return fmt.Sprintf("the image lacks the interpreter of %s: %s", path, strings.TrimSpace(first[2:]))
 }
 
 // lostPeer matches the errors of Python, PyTorch and TensorFlow for a broken connection.

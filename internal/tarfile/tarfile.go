@@ -110,14 +110,14 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 	if err := x.openRoot(); err != nil {
 		return err
 	}
-	if err := x.root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	if err := x.makeDirectory(filepath.Dir(name)); err != nil {
 		return err
 	}
 	original, isInside := x.relative(header.Linkname)
 	pointsInside := !path.IsAbs(header.Linkname) && filepath.IsLocal(filepath.Dir(name)+"/"+header.Linkname)
 	switch {
 	case header.Typeflag == tar.TypeDir:
-		return x.root.MkdirAll(name, 0o755)
+		return x.makeDirectory(name)
 	case header.Typeflag == tar.TypeReg:
 		return writeFile(x.root, name, mode, content)
 	case header.Typeflag == tar.TypeSymlink && pointsInside && name != ".":
@@ -129,6 +129,15 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 	}
 	x.skipped = append(x.skipped, path.Clean(header.Name))
 	return nil
+}
+
+func (x *extraction) makeDirectory(name string) error {
+	err := x.root.MkdirAll(name, 0o755)
+	if info, _ := x.root.Lstat(name); err != nil && info != nil && info.Mode()&fs.ModeSymlink != 0 {
+		return fmt.Errorf("%s is a link that is broken or leaves the destination: remove it, or choose another destination",
+			filepath.Join(x.dest, name))
+	}
+	return err
 }
 
 func (x *extraction) openRoot() (err error) {

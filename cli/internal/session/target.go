@@ -115,6 +115,8 @@ func (s *Selector) find(ctx context.Context, conn *apiclient.Cluster, named stri
 	isAboutToRun := slices.ContainsFunc(pods, func(p corev1.Pod) bool { return isStarting(&p) }) ||
 		status.State == jobview.Queued && status.Reason == jobview.Starting
 	switch {
+	case j.IsFinished():
+		return nil, fmt.Errorf("%w. To reach the files on its volumes, mount them in \"muster submit script --interactive\"", err)
 	case !isAboutToRun:
 		return nil, err
 	case status.NeedsAction:

@@ -43,8 +43,8 @@ func follow(cmd *cobra.Command, c *apiclient.Caller, conn *apiclient.Cluster, o 
 		fmt.Fprint(notes, last.String())
 	} else if ctx.Err() != nil {
 		named := job.Name() + " -n " + o.GetNamespace()
-		fmt.Fprintf(notes, "\n%s continues.\n  To attach again: muster logs -f --all %s\n  To cancel it:    muster cancel %[2]s\n",
-			job.Name(), named)
+		fmt.Fprintf(notes, "\n%s continues.\n  To attach again: muster logs -f --all %s\n"+
+			"  For its result:  muster wait %[2]s\n  To cancel it:    muster cancel %[2]s\n", job.Name(), named)
 		return ctx.Err()
 	}
 	return err
@@ -56,7 +56,38 @@ func reportWaits(
 ) error {
 	var shown jobview.Finding
 	var start string
-	for interval := 200 * time.Millisecond; ; interval = min(interval*5/4, 10*time.Second) {
+	return pollJob(ctx, conn, o, func(j *workload.Job, pods []corev1.Pod) (bool, error) {
+		if untilStart && slices.ContainsFunc(pods, func(p corev1.Pod) bool { return session.IsRunning(&p) }) {
+			return true, nil
+		}
+		s := workload.StatusOf(ctx, conn, j, pods)
+		if j.IsFinished() {
+			return true, errors.New(workload.StatusLine(j, &s))
+		}
+		isStarting := s.Reason == jobview.Starting && !s.NeedsAction && s.Message == ""
+		if isStarting || s.State == jobview.PhaseRunning && !s.HasNotice() {
+			return false, nil
+		}
+		if now := (jobview.Finding{Cause: s.Cause, Message: s.Message}); now != shown {
+			shown = now
+			fmt.Fprintln(notes, output.Sanitize(workload.StatusLine(j, &s)))
+		}
+		if s.State != jobview.Queued {
+			return false, nil
+		}
+		if text, at := explain.ExpectedStart(ctx, c, j); text != "" && at != start {
+			start = at
+			fmt.Fprintln(notes, "Expected start:", output.Sanitize(text))
+		}
+		return false, nil
+	})
+}
+
+// pollJob passes a job and its pods to a function until that is done. It skips the rounds in which the job cannot be read.
+func pollJob(
+	ctx context.Context, conn *apiclient.Cluster, o *unstructured.Unstructured, see func(*workload.Job, []corev1.Pod) (done bool, err error),
+) error {
+	for interval := 200 * time.Millisecond; ; interval = min(interval*5/4, 5*time.Second) {
 		if err := pause.For(ctx, interval); err != nil {
 			return err
 		}
@@ -67,27 +98,8 @@ func reportWaits(
 			continue
 		}
 		pods, _ := workload.PodsOf(ctx, conn, j) // The next round tries again.
-		if untilStart && slices.ContainsFunc(pods, func(p corev1.Pod) bool { return session.IsRunning(&p) }) {
-			return nil
-		}
-		s := workload.StatusOf(ctx, conn, j, pods)
-		if j.IsFinished() {
-			return errors.New(workload.StatusLine(j, &s))
-		}
-		isStarting := s.Reason == jobview.Starting && !s.NeedsAction && s.Message == ""
-		if isStarting || s.State == jobview.PhaseRunning && !s.HasNotice() {
-			continue
-		}
-		if now := (jobview.Finding{Cause: s.Cause, Message: s.Message}); now != shown {
-			shown = now
-			fmt.Fprintln(notes, output.Sanitize(workload.StatusLine(j, &s)))
-		}
-		if s.State != jobview.Queued {
-			continue
-		}
-		if text, at := explain.ExpectedStart(ctx, c, j); text != "" && at != start {
-			start = at
-			fmt.Fprintln(notes, "Expected start:", output.Sanitize(text))
+		if done, err := see(j, pods); done {
+			return err
 		}
 	}
 }

@@ -1,13 +1,16 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/cli/internal/apiclient"
@@ -15,6 +18,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/session"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/script"
 	"muster.sh/muster/internal/pause"
 )
@@ -43,7 +47,12 @@ func interact(cmd *cobra.Command, c *apiclient.Caller, conn *apiclient.Cluster, 
 	ctx, job := cmd.Context(), kindOf(o).Stored(o)
 	i := &interaction{cmd: cmd, caller: c, job: job.Name(), command: command}
 	err := reportWaits(ctx, c, conn, o, cmd.ErrOrStderr(), true)
+	var reporting sync.WaitGroup
+	inUse, stop := context.WithCancel(ctx)
+	defer reporting.Wait()
+	defer stop()
 	if err == nil {
+		reporting.Go(func() { reportNotices(inUse, conn, o, cmd.ErrOrStderr()) })
 		err = i.attach()
 	}
 	if i.isLost(err) && len(command) > 0 { // The command may still run.
@@ -56,14 +65,45 @@ func interact(cmd *cobra.Command, c *apiclient.Caller, conn *apiclient.Cluster, 
 		}
 		_ = pause.For(ctx, reconnectDelay) // attach reports the end of the context.
 	}
-	if !i.isReleased {
-		ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	if stop(); i.isReleased {
+		return err
+	}
+	return cmp.Or(i.end(conn, o), err)
+}
+
+// endTimeout limits each step of ending a job.
+const endTimeout = 15 * time.Second
+
+// end ends a job that the client could not release. If the cluster has ended the session, end returns the job's own failure.
+func (i *interaction) end(conn *apiclient.Cluster, o *unstructured.Unstructured) error {
+	ctx := i.cmd.Context()
+	if !i.connected.IsZero() && ctx.Err() == nil {
+		waiting, cancel := context.WithTimeout(ctx, endTimeout)
 		defer cancel()
-		if failure := jobs.CancelUnfinished(ending, conn, i.job); failure != nil {
-			conn.Note.Printf("cannot cancel %s, so it holds its resources for ten minutes: %v", i.job, failure)
+		if err := awaitJob(waiting, conn, io.Discard, kindOf(o), o); !errors.Is(err, ErrUnknownResult) {
+			return err
 		}
 	}
-	return err
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+	defer cancel()
+	if err := jobs.CancelUnfinished(ending, conn, i.job); err != nil {
+		conn.Note.Printf("cannot cancel %s, so it holds its resources for ten minutes: %v", i.job, err)
+	} else if ctx.Err() != nil {
+		conn.Note.Printf("%s is cancelled", i.job)
+	}
+	return nil
+}
+
+// reportNotices prints each preemption notice of a job. The terminal can be in raw mode.
+func reportNotices(ctx context.Context, conn *apiclient.Cluster, o *unstructured.Unstructured, notes io.Writer) {
+	var shown string
+	_ = pollJob(ctx, conn, o, func(j *workload.Job, pods []corev1.Pod) (bool, error) { // The session reports the end of the job.
+		if s := j.Status(jobview.Observed{Now: time.Now(), Pods: j.Kind.InspectAll(pods)}); s.HasNotice() && s.Message != shown {
+			shown = s.Message
+			fmt.Fprintf(notes, "\r\nmuster: %s\r\nmuster: this ends the interactive job, so save your files to a volume\r\n", output.Sanitize(shown))
+		}
+		return false, nil
+	})
 }
 
 // isLost reports whether an error has ended a connection to a job that may still run.

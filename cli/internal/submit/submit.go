@@ -81,7 +81,7 @@ func (s *submission) addFlags(cmd *cobra.Command) {
 // addJobFlags adds the flags that do not concern files.
 func (s *submission) addJobFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&s.wait, "wait", false, "wait until the job finishes, and fail if the job fails")
-	cmd.Flags().BoolVar(&s.dryRun, "dry-run", false, "print the manifests without submitting them, and without the scheduler name and other defaults")
+	cmd.Flags().BoolVar(&s.dryRun, "dry-run", false, "only print the manifests, without defaults such as the scheduler name")
 	s.options.addFlags(cmd)
 }
 

@@ -45,7 +45,7 @@ func (s *Script) Build(musterImage string) (*Built, error) {
 	}
 	isDurable := func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil && !v.PersistentVolumeClaim.ReadOnly }
 	if !slices.ContainsFunc(template.Spec.Volumes, isDurable) {
-		warnings = append(warnings, "the job has no volume, so the files that it writes disappear with its pods; "+
+		warnings = append(warnings, "the job has no writable volume, so the files that it writes disappear with its pods; "+
 			"to keep them, write to a volume such as pvc/results:/results")
 	}
 	return &Built{o.Object, warnings}, err
@@ -59,6 +59,9 @@ func (s *Script) wrap(template *corev1.PodTemplateSpec) (*jobview.Kind, any) {
 	}
 	if s.Queue != "" {
 		meta.Labels = map[string]string{v1alpha1.QueueLabel: s.Queue}
+	}
+	if s.Interactive { // Nobody would use a new pod.
+		meta.Annotations = map[string]string{v1alpha1.InfrastructureRetriesAnnotation: "0"}
 	}
 	gang := &template.ObjectMeta // the object that declares the gang
 	if s.Framework == TensorFlow {

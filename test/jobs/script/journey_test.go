@@ -2,6 +2,7 @@ package script
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -53,6 +54,10 @@ func TestAResearcherTrainsOnTheReferenceInstallation(t *testing.T) {
 			train(owner, rival, cluster, image, f)
 		})
 	}
+	t.Run("a notice in a shell", func(t *testing.T) {
+		owner.T, rival.T = t, t
+		leaveAtANotice(owner, rival, image)
+	})
 	t.Run("TensorBoard", func(t *testing.T) {
 		owner.T = t
 		viewInTensorBoard(owner, image)
@@ -142,6 +147,20 @@ func train(u, rival user, cluster *localcluster.Cluster, image string, f framewo
 	}
 
 	copyFromVolume(u, image, f.model)
+}
+
+// leaveAtANotice checks that a preemption notice reaches the user of a shell.
+func leaveAtANotice(u, rival user, image string) {
+	in, keys := io.Pipe()
+	defer keys.Close()
+	await, _ := u.converse(in, "submit script --name noticed --cpus 9 --interactive --image "+image)
+	fmt.Fprintln(keys, "echo in the shell")
+	await("in the shell")
+	rival.expect(rival.run("", "submit script --name urgent --nodes 2 --cpus 9 --image "+image+" -- true"), "!error:")
+	await("this ends the interactive job")
+	fmt.Fprintln(keys, "exit")
+	await("ended: <nil>")
+	rival.expect(rival.run("", "wait urgent"), "Succeeded")
 }
 
 // copyFromVolume copies a result after its job has ended.

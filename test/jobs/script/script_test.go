@@ -76,11 +76,7 @@ func survivesAnEviction(u user) {
 		`echo "run $MUSTER_RESTARTS at $MASTER_ADDR"; trap 'exit 0' TERM; while true; do sleep 1; done`)
 	await("run 0 at evicted-0.muster-workers")
 	await("run 0 at evicted-0.muster-workers")
-	pods, err := u.Client().CoreV1().Pods(testcluster.Namespace).List(u.ctx, metav1.ListOptions{LabelSelector: "job-name=evicted"})
-	u.must(err)
-	u.must(u.Client().PolicyV1().Evictions(testcluster.Namespace).Evict(u.ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{
-		Namespace: testcluster.Namespace, Name: pods.Items[0].Name,
-	}}))
+	u.evictPodOf("evicted")
 	await("run 1 at")
 	await("run 1 at")
 	u.expect(interrupt(), "job/evicted continues", "muster cancel job/evicted -n default")
@@ -93,6 +89,14 @@ func survivesAnEviction(u user) {
 	u.expect(u.run("", "resume evicted"), "resumed")
 	u.expect(u.run("", "exec evicted -- true"), "!error:")
 	u.expect(u.run("", "cancel job/evicted -n default"), "cancelled")
+}
+
+func (u user) evictPodOf(job string) {
+	pods, err := u.Client().CoreV1().Pods(testcluster.Namespace).List(u.ctx, metav1.ListOptions{LabelSelector: "job-name=" + job})
+	u.must(err)
+	u.must(u.Client().PolicyV1().Evictions(testcluster.Namespace).Evict(u.ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{
+		Namespace: testcluster.Namespace, Name: pods.Items[0].Name,
+	}}))
 }
 
 func runsASweep(u user) {
@@ -111,8 +115,17 @@ func opensAShell(u user) {
 
 	await, interrupt := u.background(submit + " --name waiting --interactive --gpus 1")
 	await("job/waiting Queued")
-	interrupt()
+	u.expect(interrupt(), "job/waiting is cancelled")
 	u.expect(u.run("", "status waiting"), "Cancelled")
+
+	in, keys := io.Pipe()
+	defer keys.Close()
+	await, _ = u.converse(in, submit+" --name lost --interactive")
+	fmt.Fprintln(keys, "echo in the shell")
+	await("in the shell")
+	u.evictPodOf("lost")
+	u.expect(await("ended:"), "job/lost has failed", "evicted")
+	u.expect(u.run("", "status lost"), "evicted", "!Cancelled")
 }
 
 func keepsAShellThroughAnOutage(u user) {
