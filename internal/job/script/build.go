@@ -60,7 +60,7 @@ func (s *Script) wrap(template *corev1.PodTemplateSpec) (*jobview.Kind, any) {
 	if s.Queue != "" {
 		meta.Labels = map[string]string{v1alpha1.QueueLabel: s.Queue}
 	}
-	if s.Interactive { // Nobody would use a new pod.
+	if s.Interactive { // The shell cannot continue in a new pod.
 		meta.Annotations = map[string]string{v1alpha1.InfrastructureRetriesAnnotation: "0"}
 	}
 	gang := &template.ObjectMeta // the object that declares the gang
