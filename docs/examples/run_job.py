@@ -32,7 +32,7 @@ namespace, image, *command = sys.argv[1:]
 job = json.loads(call("/v1/scripts?namespace=" + urllib.parse.quote(namespace), {"image": image, "command": command}))
 shown = ""
 while job["state"] not in ("Succeeded", "Failed", "Cancelled"):
-    if (status := f"{job['name']} {job['state']} {job.get('message', '')}") != shown:
+    if (status := f"{job['name']} is {job['state']}: {job.get('message', '')}".rstrip(": ")) != shown:
         print(shown := status, file=sys.stderr)
     time.sleep(2)
     job = json.loads(call(f"/v1/jobs/{job['id']}"))

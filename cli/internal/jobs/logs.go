@@ -87,7 +87,7 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 
 // FollowLog prints the log of a workload's main pod, or of all its pods, until the workload ends.
 func FollowLog(ctx context.Context, c *apiclient.Caller, named string, all bool, out, notes io.Writer) error {
-	p := &logPrinter{query: &joblog.Query{Follow: true, All: all}, out: out, notes: notes}
+	p := &logPrinter{query: &joblog.Query{Follow: true, All: all}, out: out, notes: notes, omitsWaits: true}
 	defer p.endLine()
 	return printLog(ctx, c, named, p)
 }
@@ -112,6 +112,8 @@ type logPrinter struct {
 	query      *joblog.Query
 	out, notes io.Writer
 	text       []byte
+	// omitsWaits is true if the caller reports why the workload waits.
+	omitsWaits bool
 	// withinLine reports whether the output ends without a line end.
 	withinLine bool
 	// started reports whether a batch has been printed, and cursor continues the log after the last batch.
@@ -134,7 +136,9 @@ func (p *logPrinter) print(b *joblog.Batch) error {
 		p.endLine()
 	}
 	for i := range b.Notices {
-		fmt.Fprintln(p.notes, "Note:", b.Notices[i].Error())
+		if !p.omitsWaits || b.Notices[i].Code != joblog.Waiting {
+			fmt.Fprintln(p.notes, "Note:", b.Notices[i].Error())
+		}
 	}
 	for i := range b.Lost {
 		p.lost = true

@@ -139,7 +139,9 @@ func (t *Target) upload(ctx context.Context, local, remote string) error {
 		_ = stream.Close() // Closing a pipe never fails.
 	}()
 	err = t.Run(ctx, archive, io.Discard, "sh", "-c", unpacking, "sh", dir, "./"+packedAs, "./"+top)
-	_ = archive.Close()
+	if _ = archive.Close(); errors.As(err, new(exec.ExitError)) {
+		err = fmt.Errorf("pod %s cannot write %s: %w", t.Pod.Name, path.Join(dir, top), err)
+	}
 	if failure := <-packed; !errors.Is(failure, io.ErrClosedPipe) {
 		return cmp.Or(failure, err)
 	}

@@ -65,7 +65,8 @@ func reportWaits(
 			return true, errors.New(workload.StatusLine(j, &s))
 		}
 		isStarting := s.Reason == jobview.Starting && !s.NeedsAction && s.Message == ""
-		if isStarting || s.State == jobview.PhaseRunning && !s.HasNotice() {
+		isHealthy := s.State == jobview.PhaseRunning && s.Cause == "" && !s.HasNotice()
+		if isStarting || isHealthy {
 			return false, nil
 		}
 		if now := (jobview.Finding{Cause: s.Cause, Message: s.Message}); now != shown {

@@ -97,7 +97,8 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 			return nil, ErrMissingKind(k)
 		case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
 		case apierrors.IsForbidden(err) && len(kinds) > 1 && !slices.ContainsFunc(errs, apierrors.IsNotFound):
-			return nil, fmt.Errorf("you may not read workloads in namespace %s; check --namespace, or ask for the role view: %w", c.Namespace, err)
+			return nil, &apierrors.StatusError{ErrStatus: metav1.Status{Reason: metav1.StatusReasonForbidden, Message: fmt.Sprintf(
+				"you may not read workloads in namespace %s; check --namespace, or ask an administrator for access", c.Namespace)}}
 		case !apierrors.IsForbidden(err) || len(kinds) == 1 || isCore(k):
 			return nil, err
 		}

@@ -145,7 +145,8 @@ func StatusLine(j *Job, s *jobview.Status) string {
 	case j.Progress:
 		line += ", " + output.FirstLine(text)
 	default:
-		line += ": " + output.FirstLine(strings.TrimPrefix(text, "failed: "))
+		first, _, _ := strings.Cut(strings.TrimSpace(strings.TrimPrefix(text, "failed: ")), "\n")
+		line += ": " + output.Sanitize(first)
 	}
 	return line
 }

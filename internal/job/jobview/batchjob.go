@@ -212,8 +212,9 @@ func readBatchJob(job *batchv1.Job) Job {
 			j.State, j.Ended = "Complete", true
 		case batchv1.JobFailed:
 			j.State, j.Ended, j.Failed = "Failed", true, true
-			if j.reported = c.Reason + withColon(c.Message); c.Reason == batchv1.JobReasonFailedIndexes { // Its message only repeats the reason.
-				j.reported = "To repeat the failed indexes, run muster retry --failed-only"
+			j.reported = c.Reason + withColon(c.Message)
+			if c.Reason == batchv1.JobReasonFailedIndexes { // Its message only repeats the reason.
+				j.reported = "To repeat the failed indexes, run: muster retry --failed-only job/" + job.Name
 			}
 			j.Cause, j.Message = cause.PodsFailed, joinSentences(jobFailures[c.Reason], j.reported)
 			if c.Reason == batchv1.JobReasonDeadlineExceeded {
