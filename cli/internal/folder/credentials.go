@@ -15,7 +15,8 @@ var credentials = regexp.MustCompile(`^\.env|\.(?i:env|p12|pfx)$|^\.(aws|docker|
 
 // privateKey matches a key in the formats PEM, OpenSSH, PGP and PuTTY, also in a JSON string, and in a kubeconfig. Code that only
 // names a format has no key data.
-var privateKey = regexp.MustCompile(`(?s)(PRIVATE KEY( BLOCK)?-----.{0,300}|client-key-data\W{1,20})[A-Za-z0-9+/]{60}|^PuTTY-User-Key-File-`)
+var privateKey = regexp.MustCompile(
+	`(?s)(PRIVATE KEY( BLOCK)?-----.{0,300}|client-key-data\W{1,20})[A-Za-z0-9+/]{60}|^PuTTY-User-Key-File-`)
 
 // keyMarkers spare most files the slow regular expression.
 var keyMarkers = []string{"PRIVATE KEY", "client-key-data", "PuTTY"}
