@@ -133,9 +133,12 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 
 func (x *extraction) makeDirectory(name string) error {
 	err := x.root.MkdirAll(name, 0o755)
-	if info, _ := x.root.Lstat(name); err != nil && info != nil && info.Mode()&fs.ModeSymlink != 0 {
-		return fmt.Errorf("%s is a link that is broken or leaves the destination: remove it, or choose another destination",
-			filepath.Join(x.dest, name))
+	if err == nil {
+		return nil
+	}
+	if info, _ := x.root.Lstat(name); info != nil && info.Mode()&fs.ModeSymlink != 0 {
+		return &fs.PathError{Op: "extract", Path: filepath.Join(x.dest, name),
+			Err: errors.New("it is a link that is broken or leaves the destination: remove it, or choose another destination")}
 	}
 	return err
 }

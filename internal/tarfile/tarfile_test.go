@@ -63,3 +63,15 @@ func TestATruncatedArchiveKeepsTheOldFile(t *testing.T) {
 		t.Errorf("got the error %v, the content %q and the files %v", err, text, left)
 	}
 }
+
+func TestABrokenLinkInTheDestinationIsAPathError(t *testing.T) {
+	var archive bytes.Buffer
+	dest := t.TempDir()
+	if err := errors.Join(tar.NewWriter(&archive).WriteHeader(&tar.Header{Name: "a/b"}), os.Symlink("..", filepath.Join(dest, "a"))); err != nil {
+		t.Fatal(err)
+	}
+	_, err := Extract(&archive, ".", dest)
+	if at, ok := errors.AsType[*fs.PathError](err); !ok || at.Path != filepath.Join(dest, "a") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -144,8 +144,14 @@ type List struct {
 	} `nameHint:"ArtifactList"`
 }
 
-func (a *API) list(ctx context.Context, r *In) (*List, error) {
-	namespace, err := a.authorize(ctx, "list", *r)
+// ListRequest is a request for the files of a namespace.
+type ListRequest struct {
+	In
+	OmitUses bool `query:"omitUses" doc:"Omit usedBy, for which the server reads every job of the namespace."`
+}
+
+func (a *API) list(ctx context.Context, r *ListRequest) (*List, error) {
+	namespace, err := a.authorize(ctx, "list", r.In)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +164,7 @@ func (a *API) list(ctx context.Context, r *In) (*List, error) {
 		return nil, err
 	}
 	var uses map[string][]use
-	if len(stored) > 0 {
+	if len(stored) > 0 && !r.OmitUses {
 		uses, _ = a.store.findUses(ctx, namespace) // The list is also useful without the uses.
 	}
 	list := &List{}

@@ -119,6 +119,10 @@ func TestDeletingAFileInUseNamesItsUsers(t *testing.T) {
 	if users := s.list()[0].UsedBy; len(users) != 2 || users[0] != "ScheduledSparkApplication nightly" {
 		t.Errorf("the list has the users %q", users)
 	}
+	cluster.ClearActions()
+	if _, body := s.send(http.MethodGet, s.url+"/v1/artifacts?omitUses=true", http.NoBody); !strings.Contains(body, "sha256") || len(cluster.Actions()) > 0 {
+		t.Errorf("got %s, after the requests %v", body, cluster.Actions())
+	}
 	failList(cluster, "jobs", errors.New("connection refused"))
 	remove("", http.StatusServiceUnavailable, 1)
 	remove("?force=true", http.StatusNoContent, 0)

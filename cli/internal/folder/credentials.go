@@ -8,7 +8,11 @@ import (
 	"slices"
 
 	"muster.sh/muster/internal/input/userfile"
+	"muster.sh/muster/internal/tarfile"
 )
+
+// isCredential is the reason to skip a secret.
+const isCredential = "credentials"
 
 // credentials matches the usual names of files and directories with secrets.
 var credentials = regexp.MustCompile(`^\.env|\.(?i:env|p12|pfx)$|^\.(aws|docker|huggingface|kube|ssh|netrc|pypirc|git-credentials)$`)
@@ -24,24 +28,40 @@ var keyMarkers = []string{"PRIVATE KEY", "client-key-data", "PuTTY"}
 // A file is searched in parts, which overlap by more than the length of a match.
 const partSize, partOverlap = 64 << 10, 2 << 10
 
+// skipKeys removes the files that have a private key.
+func (f *Folder) skipKeys() {
+	buffer := make([]byte, partSize)
+	f.Entries = slices.DeleteFunc(f.Entries, func(e tarfile.Entry) bool {
+		isKey := e.Info.Mode().IsRegular() && hasPrivateKey(e.Path, buffer)
+		if isKey {
+			f.Skipped[isCredential] = append(f.Skipped[isCredential], e.Name)
+		}
+		return isKey
+	})
+}
+
 // hasPrivateKey reports whether a file has a private key anywhere. Pack reports a file that cannot be read.
-func hasPrivateKey(path string) bool {
+func hasPrivateKey(path string, buffer []byte) bool {
 	file, err := os.Open(path)
 	if err != nil {
 		return false
 	}
 	defer file.Close()
-	part := make([]byte, partSize)
-	for offset := int64(0); ; offset += partSize - partOverlap {
-		n, err := file.ReadAt(part, offset)
-		isKeyFile := offset == 0 && (isBinaryKey(part[:n]) || hasTextKey(userfile.Content(part[:n])))
-		if isKeyFile || hasTextKey(part[:n]) {
+	for offset := int64(0); err == nil; offset += partSize - partOverlap {
+		var n int
+		n, err = file.ReadAt(buffer, offset)
+		part := buffer[:n]
+		if offset == 0 {
+			if isBinaryKey(part) {
+				return true
+			}
+			part = userfile.Content(part)
+		}
+		if hasTextKey(part) {
 			return true
 		}
-		if err != nil {
-			return false
-		}
 	}
+	return false
 }
 
 func isBinaryKey(data []byte) bool {

@@ -21,7 +21,7 @@ func TestAKeyIsFoundAnywhereInAFile(t *testing.T) {
 			if err := os.WriteFile(path, []byte(strings.Repeat(" ", before)+text+"\n"), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if got := hasPrivateKey(path); got != want {
+			if got := hasPrivateKey(path, make([]byte, partSize)); got != want {
 				t.Fatalf("%q after %d bytes: got %t", text, before, got)
 			}
 		}

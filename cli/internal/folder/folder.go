@@ -31,8 +31,8 @@ type Folder struct {
 	inRepository []string
 }
 
-// Read selects the entries of a directory.
-func Read(dir string) (*Folder, error) {
+// Read selects the entries of a directory. It refuses a folder whose files exceed a limit before it reads their content.
+func Read(dir string, limit int64) (*Folder, error) {
 	root, err := filepath.Abs(dir)
 	if err == nil {
 		root, err = filepath.EvalSymlinks(root)
@@ -44,15 +44,20 @@ func Read(dir string) (*Folder, error) {
 		return nil, err
 	}
 	f := &Folder{Skipped: map[string][]string{}, root: root, ignoreFile: ".gitignore"}
+	var patterns []gitignore.Pattern
 	if exists(root, IgnoreFile) {
 		f.ignoreFile = IgnoreFile
-		return f, f.read(nil, nil)
-	}
-	patterns, err := f.readRepository()
-	if err != nil {
+	} else if patterns, err = f.readRepository(); err != nil {
 		return nil, err
 	}
-	return f, f.read(nil, patterns)
+	if err := f.read(nil, patterns); err != nil {
+		return nil, err
+	}
+	if err := f.checkSize(limit); err != nil {
+		return nil, err
+	}
+	f.skipKeys()
+	return f, nil
 }
 
 // readRepository returns the patterns that the folder inherits in its Git repository. A folder that they ignore as a whole inherits none.
@@ -145,8 +150,8 @@ func (f *Folder) exclusion(e *tarfile.Entry) string {
 		return "Git data and caches"
 	case isEnvironment:
 		return "virtual environments"
-	case credentials.MatchString(name), mode.IsRegular() && hasPrivateKey(e.Path):
-		return "credentials"
+	case credentials.MatchString(name):
+		return isCredential
 	case mode&fs.ModeSymlink != 0:
 		if e.Link = f.targetOf(e.Path); e.Link == "" {
 			return "links that are broken or leave the folder"

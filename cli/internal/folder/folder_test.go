@@ -36,7 +36,7 @@ func write(t *testing.T, files map[string]string) string {
 
 func pack(t *testing.T, dir string) (*Folder, []byte) {
 	t.Helper()
-	f, err := Read(dir)
+	f, err := Read(dir, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,18 @@ func TestEqualFoldersHaveEqualArchives(t *testing.T) {
 	if got := f.DescribeSkipped(); !slices.Equal(got, []string{"skipped (listed in .musterignore): c"}) {
 		t.Errorf("got %q", got)
 	}
-	if err := f.CheckSize(5); f.CheckSize(6) != nil || err == nil || !strings.Contains(err.Error(), "largest parts are a (4 B), ") {
+}
+
+func TestTheLimitCountsOnlyTheSelectedFiles(t *testing.T) {
+	dir := write(t, map[string]string{"a/b": "text", ".gitignore": "c", "c": "ignored"})
+	if _, err := Read(dir, 5); err != nil {
+		t.Error(err)
+	}
+	// Reading this sparse file would take hours.
+	if err := os.Truncate(filepath.Join(dir, "a/b"), 1<<42); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Read(dir, 5); err == nil || !strings.Contains(err.Error(), "largest parts are a (4.0 TiB), ") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -33,8 +33,8 @@ func sizeOf(e *tarfile.Entry) int64 {
 	return 0
 }
 
-// CheckSize returns an error that names the largest parts of a folder if its files exceed a limit.
-func (f *Folder) CheckSize(limit int64) error {
+// checkSize returns an error that names the largest parts of a folder if its files exceed a limit.
+func (f *Folder) checkSize(limit int64) error {
 	if f.Size() <= limit {
 		return nil
 	}

@@ -109,9 +109,12 @@ func (s *scriptCommand) run(cmd *cobra.Command, command []string) error {
 func (s *scriptCommand) withFolder(
 	cmd *cobra.Command, conn *apiclient.Cluster, draft *unstructured.Unstructured,
 ) (job *unstructured.Unstructured, err error) {
-	files, err := readFolder(conn, s.workdir)
-	if err != nil || s.dryRun {
-		return draft, err
+	files, stored, err := readFolder(cmd.Context(), conn, s.workdir)
+	if err != nil {
+		return nil, fmt.Errorf("--workdir: %w", err)
+	}
+	if s.dryRun {
+		return draft, nil
 	}
 	trial := []*unstructured.Unstructured{draft}
 	if err := s.applyFlags(cmd, trial); err != nil {
@@ -120,7 +123,7 @@ func (s *scriptCommand) withFolder(
 	if err := s.validateAll(cmd.Context(), conn, trial); err != nil {
 		return nil, err
 	}
-	if s.script.Folder, err = uploadFolder(cmd, conn, files); err != nil {
+	if s.script.Folder, err = uploadFolder(cmd, conn, files, stored); err != nil {
 		return nil, fmt.Errorf("--workdir: %w", err)
 	}
 	job, _, err = s.build(cmd.Context(), conn)

@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -19,31 +20,28 @@ import (
 // folderUpload is the name of each uploaded folder. The digest tells them apart.
 const folderUpload = "workdir.tar.gz"
 
-// readFolder selects the files of --workdir, and names the paths that it leaves out.
-func readFolder(conn *apiclient.Cluster, dir string) (*folder.Folder, error) {
+// readFolder selects the files of --workdir, and names the paths that it leaves out. It also returns the server's uploads.
+func readFolder(ctx context.Context, conn *apiclient.Cluster, dir string) (*folder.Folder, *apiclient.Uploads, error) {
 	if conn.Server == nil {
-		return nil, errors.New(`--workdir needs Muster's server: run "muster login URL", or put the files into the image or on a volume`)
+		return nil, nil, errors.New(`an upload needs Muster's server: run "muster login URL", or put the files into the image or on a volume`)
 	}
-	files, err := folder.Read(dir)
+	stored, err := conn.Server.Uploads(ctx, conn.Namespace)
 	if err != nil {
-		return nil, fmt.Errorf("--workdir: %w", err)
+		return nil, nil, err
+	}
+	files, err := folder.Read(dir, stored.MaxSize)
+	if err != nil {
+		return nil, nil, err
 	}
 	for _, line := range files.DescribeSkipped() {
 		conn.Note.Printf("%s", line)
 	}
-	return files, nil
+	return files, stored, nil
 }
 
 // uploadFolder uploads a folder unless the server has the same content, and returns its URL.
-func uploadFolder(cmd *cobra.Command, conn *apiclient.Cluster, files *folder.Folder) (string, error) {
+func uploadFolder(cmd *cobra.Command, conn *apiclient.Cluster, files *folder.Folder, stored *apiclient.Uploads) (string, error) {
 	ctx, notes := cmd.Context(), cmd.ErrOrStderr()
-	stored, err := conn.Server.Uploads(ctx, conn.Namespace)
-	if err != nil {
-		return "", err
-	}
-	if err := files.CheckSize(stored.MaxSize); err != nil {
-		return "", err
-	}
 	archive, err := os.CreateTemp("", "muster-")
 	if err != nil {
 		return "", err

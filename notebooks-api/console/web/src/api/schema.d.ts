@@ -7168,6 +7168,8 @@ export interface operations {
             query?: {
                 /** @description The namespace. Defaults to your default namespace. */
                 namespace?: string;
+                /** @description Omit usedBy, for which the server reads every job of the namespace. */
+                omitUses?: boolean;
             };
             header?: never;
             path?: never;
