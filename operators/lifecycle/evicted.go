@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -98,13 +97,7 @@ func (r *evictionRecorder) mark(ctx context.Context, job *jobview.Job, pod *core
 	if err != nil || text == o.GetAnnotations()[bookkeeping.Incomplete] {
 		return err
 	}
-	annotations := map[string]any{bookkeeping.Incomplete: nil}
-	if text != "" {
-		annotations[bookkeeping.Incomplete] = text
-	}
-	// The job's status changes at the same time, so the patch does not check the resource version.
-	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
-	return patch(ctx, r.client, job.Kind, anyVersion, map[string]any{}, annotations)
+	return annotate(ctx, r.client, job.Kind, o, bookkeeping.Incomplete, text)
 }
 
 // describe is like the function describe. A live finder does not rely on the evictionRecorder being faster than the job's controller.

@@ -96,7 +96,6 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 		}
 		return nil
 	}
-	// The workload's status can change to failed at the same time, so the patch does not check the resource version.
 	kind, target := r.kind, &metav1.PartialObjectMetadata{
 		ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name, UID: o.GetUID()},
 	}
@@ -118,7 +117,7 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	stored.Job = target.UID
 	text, err := json.Marshal(stored)
 	if err == nil && string(text) != o.GetAnnotations()[bookkeeping.LastFailure] {
-		err = unlessStale(patch(ctx, r.Client, kind, target, map[string]any{}, map[string]any{bookkeeping.LastFailure: string(text)}))
+		err = unlessStale(annotate(ctx, r.Client, kind, target, bookkeeping.LastFailure, string(text)))
 	}
 	if err != nil {
 		r.lost.putFailure(name, seen)

@@ -37,12 +37,16 @@ type finder struct {
 	// can show a job without the upstream run or retry that was created just before it.
 	live  bool
 	found map[after.Reference][]after.Job
+	// reruns holds the current retries and manual runs of each kind that the finder has listed.
+	reruns map[*jobview.Kind][]client.Object
 	// err holds the errors of all requests. If it is set, the results are incomplete.
 	err error
 }
 
 func (r *Reconciler) newFinder(namespace string, live bool) *finder {
-	return &finder{Reconciler: r, namespace: namespace, live: live, found: map[after.Reference][]after.Job{}}
+	return &finder{
+		Reconciler: r, namespace: namespace, live: live, found: map[after.Reference][]after.Job{}, reruns: map[*jobview.Kind][]client.Object{},
+	}
 }
 
 // find returns the jobs and schedules that match a reference.
@@ -150,14 +154,16 @@ func (f *finder) cached(
 func (f *finder) refresh(
 	ctx context.Context, of *Reconciler, objects []client.Object, name string, matches func(client.Object) bool,
 ) []client.Object {
-	list, current := of.kind.List(), []client.Object{f.get(ctx, of.Live, of.kind, name)}
-	f.err = errors.Join(f.err, of.Live.List(ctx, list, client.InNamespace(f.namespace), client.HasLabels{bookkeeping.RerunLabel}))
-	for i := range list.Items {
-		if matches(&list.Items[i]) {
-			current = append(current, of.kind.Stored(&list.Items[i]).Object)
+	reruns, isListed := f.reruns[of.kind]
+	if !isListed {
+		list := of.kind.List()
+		f.err = errors.Join(f.err, of.Live.List(ctx, list, client.InNamespace(f.namespace), client.HasLabels{bookkeeping.RerunLabel}))
+		for i := range list.Items {
+			reruns = append(reruns, of.kind.Stored(&list.Items[i]).Object)
 		}
+		f.reruns[of.kind] = reruns
 	}
-	for _, o := range current {
+	for _, o := range append(slices.Clip(reruns), f.get(ctx, of.Live, of.kind, name)) {
 		if o != nil && matches(o) {
 			objects = append(slices.DeleteFunc(objects, func(old client.Object) bool { return old.GetName() == o.GetName() }), o)
 		}

@@ -206,11 +206,9 @@ func isGangJob(o client.Object) bool {
 	return isJob && job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != ""
 }
 
-// recordLosses stores the lost pods of a Job, so that Muster can show why the Job waits or has failed. The Job's status
-// changes at the same time, so the patch does not check the resource version.
+// recordLosses stores the lost pods of a Job, so that Muster can show why the Job waits or has failed.
 func (r *Reconciler) recordLosses(ctx context.Context, o client.Object, losses *podloss.Losses, seen []loss) error {
-	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
-	err := r.patch(ctx, anyVersion, map[string]any{}, map[string]any{bookkeeping.Losses: losses.Annotation()})
+	err := annotate(ctx, r.Client, r.kind, o, bookkeeping.Losses, losses.Annotation())
 	if err != nil {
 		r.lost.put(client.ObjectKeyFromObject(o), seen...)
 	}

@@ -263,6 +263,17 @@ func patch(ctx context.Context, c client.Client, k *jobview.Kind, o client.Objec
 	return err
 }
 
+// annotate sets an annotation of a job, or removes it if the value is empty. It does not check the resource version, because the job's
+// status changes at the same time.
+func annotate(ctx context.Context, c client.Client, k *jobview.Kind, o client.Object, key, value string) error {
+	annotations := map[string]any{key: nil}
+	if value != "" {
+		annotations[key] = value
+	}
+	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
+	return patch(ctx, c, k, anyVersion, map[string]any{}, annotations)
+}
+
 // errStale indicates that a job has changed since it was read.
 var errStale = errors.New("the job has changed")
 
