@@ -3,25 +3,17 @@ package jobs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"strconv"
 	"time"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
-	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/after"
+	"muster.sh/muster/internal/job/forecast"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
-	"muster.sh/muster/internal/pod/gpuclaim"
-	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
@@ -32,11 +24,13 @@ import (
 func (a *API) forecast(ctx context.Context, kind *jobview.Kind, o *unstructured.Unstructured,
 	inPlaceOf []schedulerclient.Candidate) *Forecast {
 	job := kind.Stored(o)
-	members, err := a.initialMembers(ctx, &job)
+	question, err := forecast.Question(&job, func(*sparkv1beta2.SparkApplication) plan.Options {
+		return plan.Options{SchedulerName: a.schedulerName, Defaults: a.SparkDefaults(ctx, o.GetNamespace())}
+	})
 	if err != nil {
 		return &Forecast{Start: "unknown", Unknown: err.Error()}
 	}
-	return a.whatIf(ctx, o.GetNamespace(), explainv1.WhatIf{Queue: job.Queue, Members: members}, inPlaceOf)
+	return a.whatIf(ctx, o.GetNamespace(), question, inPlaceOf)
 }
 
 // WhatIf asks the scheduler, as the caller, whether pods that do not belong to a job would start now.
@@ -74,11 +68,8 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 // queryScheduler sends a what-if query, using the first name in inPlaceOf that the scheduler knows.
 func (a *API) queryScheduler(ctx context.Context, namespace string, question explainv1.WhatIf,
 	inPlaceOf []schedulerclient.Candidate) (result *explainv1.Prediction, err error) {
-	for i := range question.Members {
-		m := &question.Members[i]
-		if m.GPUMemory, err = gpuclaim.Unclaim(&m.Template.Spec); err != nil {
-			return nil, problem.New(http.StatusBadRequest, err.Error(), "")
-		}
+	if err := forecast.DeclareShares(&question); err != nil {
+		return nil, problem.New(http.StatusBadRequest, err.Error(), "")
 	}
 	if len(inPlaceOf) == 0 {
 		return a.scheduler.WhatIf(ctx, namespace, question)
@@ -105,58 +96,4 @@ func (a *API) quickForecast(ctx context.Context, s *submission) *Forecast {
 	ctx, cancel := context.WithTimeout(ctx, forecastTimeout)
 	defer cancel()
 	return a.forecast(ctx, s.kind, s.object, nil)
-}
-
-var errNoPods = errors.New("the job does not create pods itself")
-
-// initialMembers returns the pods that a job starts with.
-func (a *API) initialMembers(ctx context.Context, job *jobview.Job) ([]explainv1.Members, error) {
-	switch o := job.Object.(type) {
-	case *batchv1.Job:
-		count, err := strconv.Atoi(o.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation])
-		if err != nil {
-			return nil, fmt.Errorf("%s must be a whole number", v1alpha1.GangMembersAnnotation)
-		}
-		template := o.Spec.Template.DeepCopy()
-		if lent, isSet := o.Labels[v1alpha1.LentCapacityLabel]; isSet { // An admission policy will copy the label.
-			metav1.SetMetaDataLabel(&template.ObjectMeta, v1alpha1.LentCapacityLabel, lent)
-		}
-		return []explainv1.Members{{Count: count, Template: *template}}, nil
-	case *sparkv1beta2.SparkApplication:
-		options := plan.Options{SchedulerName: a.schedulerName, Defaults: a.SparkDefaults(ctx, o.Namespace)}
-		planned, err := plan.Make(o, plan.NewSubmission(o), options)
-		if err != nil {
-			return nil, err
-		}
-		gang, err := admission.GangOf(planned.Objects)
-		if err != nil {
-			return nil, err
-		}
-		return gang.Members(), nil
-	}
-	var members []explainv1.Members
-	for _, set := range job.LabeledPodSets() {
-		if tf, isTFJob := job.Object.(*kubeflow.TFJob); isTFJob {
-			set.Template = withGangSettings(&set.Template, tf)
-		}
-		members = append(members, explainv1.Members{Role: set.Role, Count: set.Count, Template: set.Template})
-	}
-	if len(members) == 0 {
-		return nil, errNoPods
-	}
-	return members, nil
-}
-
-// withGangSettings returns a copy of a template with the runtime, flavors and priority that a TFJob sets for all its pods.
-func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) corev1.PodTemplateSpec {
-	template := original.DeepCopy()
-	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.FlavorsAnnotation} {
-		if value := job.Annotations[key]; value != "" {
-			metav1.SetMetaDataAnnotation(&template.ObjectMeta, key, value)
-		}
-	}
-	if policy := job.Spec.RunPolicy.SchedulingPolicy; policy != nil && policy.PriorityClass != "" {
-		template.Spec.PriorityClassName = policy.PriorityClass
-	}
-	return *template
 }

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"muster.sh/muster/internal/job/forecast"
 	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/budget"
@@ -168,7 +169,7 @@ func (a *API) findLogged(ctx context.Context, id string) (*joblog.Workload, erro
 		return nil, err
 	}
 	if w.Kind.IsSchedule() {
-		return nil, problem.New(http.StatusConflict, errNoPods.Error(), "Read the logs of the jobs that it creates.")
+		return nil, problem.New(http.StatusConflict, forecast.ErrNoPods.Error(), "Read the logs of the jobs that it creates.")
 	}
 	return w, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/job/forecast"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/auth"
@@ -164,9 +165,9 @@ func (a *API) create(ctx context.Context, s *submission) (*JobResponse, error) {
 	user := auth.From(ctx).Name
 	s.annotate(user)
 	s.name(user)
-	var forecast *Forecast
+	var expected *Forecast
 	if !s.dryRun {
-		forecast = a.quickForecast(ctx, s)
+		expected = a.quickForecast(ctx, s)
 	}
 	server.Note(ctx, "submitted", logName(s.kind, s.object.GetNamespace(), s.object.GetName()))
 	o, existed, err := a.submit(ctx, s, user)
@@ -187,7 +188,7 @@ func (a *API) create(ctx context.Context, s *submission) (*JobResponse, error) {
 		return &JobResponse{Status: http.StatusOK, Body: job}, nil
 	}
 	if !existed {
-		job.Forecast = forecast
+		job.Forecast = expected
 	}
 	status := http.StatusCreated
 	if job.Replaced == job.ID {
@@ -266,7 +267,7 @@ func (a *API) explainJob(ctx context.Context, r *ExplainRequest) (*Explanation, 
 		return nil, err
 	}
 	if rec.kind.IsSchedule() {
-		return nil, problem.New(http.StatusConflict, errNoPods.Error(), "Request an explanation for the jobs that it creates.")
+		return nil, problem.New(http.StatusConflict, forecast.ErrNoPods.Error(), "Request an explanation for the jobs that it creates.")
 	}
 	job, err := a.viewFromObject(ctx, rec.kind, o)
 	if err != nil {

@@ -111,6 +111,8 @@ type Verdict struct {
 	// Together is the kind of topology domain, such as a rack, that the gang's pods must share. The field is set if no
 	// domain of that kind has enough capacity.
 	Together string `json:"together,omitempty"`
+	// Unlabeled is true if no suitable node has the label of that kind of domain.
+	Unlabeled bool `json:"unlabeled,omitempty"`
 	// HeldBy is the kind of workload that occupies the capacity that the gang needs. The field is set only if waiting
 	// will not free that capacity.
 	HeldBy Holder `json:"heldBy,omitempty"`

@@ -38,6 +38,9 @@ func (v Verdict) tooBig() Words {
 		w.Fix = "Wait until latency-sensitive services leave enough unused, or submit the job again without muster.sh/lent-capacity."
 	case v.Unsure:
 		w.Summary = "may never start: no placement found, even on empty nodes"
+	case v.Unlabeled:
+		w.Summary = "can't start: no suitable node has the topology label " + v.Together
+		w.Fix = "Correct its topology or its node selector, or label the nodes."
 	case v.Together != "":
 		w.Summary = fmt.Sprintf("can't start: no %s is large enough for %s", v.Together, Count(v.Wanted, v.Role))
 	case v.Wanted == 0:

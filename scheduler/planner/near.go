@@ -158,6 +158,7 @@ func (p *plan) noDomain(ws []int, near Near, tried gang.Verdict) gang.Verdict {
 		if slices.ContainsFunc(p.view.Rows, func(row cluster.Row) bool { return row.Node.Domain(level) != "" && row.Takes(&w.Shape) }) {
 			return v.Add("No suitable node has enough free capacity.")
 		}
+		v.Unlabeled = true
 		return v.Add("No suitable node has that label.")
 	}
 	best := slices.MaxFunc(all, func(a, b domain) int { return cmp.Compare(a.least, b.least) })

@@ -27,6 +27,7 @@ type Created struct {
 	ID, Replaced          types.UID
 	Kind, Namespace, Name string
 	Warnings              []string
+	Forecast              Forecast
 }
 
 // once returns the header that prevents the retry of a request from creating a second job.
@@ -93,7 +94,7 @@ type Uploads struct {
 // Uploads returns the uploaded files of a namespace.
 func (s *Server) Uploads(ctx context.Context, namespace string) (*Uploads, error) {
 	list := &Uploads{}
-	return list, s.do(ctx, call{Path: "/v1/artifacts", Query: url.Values{"namespace": {namespace}}}, list)
+	return list, s.do(ctx, call{Path: "/v1/artifacts", Query: url.Values{"namespace": {namespace}, "omitUses": {"true"}}}, list)
 }
 
 // BuildScript returns the manifest of a script. An invalid field is a *fault.Error.

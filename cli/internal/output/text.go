@@ -25,11 +25,16 @@ func OrDash(s string) string {
 	return s
 }
 
-// FirstLine returns the first line of an untrusted text, sanitized and truncated to 120 characters.
+// WholeFirstLine returns the first line of an untrusted text, sanitized.
+func WholeFirstLine(s string) string {
+	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
+	return Sanitize(s)
+}
+
+// FirstLine is like WholeFirstLine, but truncates the line to 120 characters.
 func FirstLine(s string) string {
 	const maxLength = 120
-	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
-	s = Sanitize(s)
+	s = WholeFirstLine(s)
 	if r := []rune(s); len(r) > maxLength {
 		return string(r[:maxLength]) + "…"
 	}

@@ -32,7 +32,8 @@ func NewCopyCommand(c *apiclient.Caller) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cp SOURCE DESTINATION", Short: "Copy a file or a directory from or to a running workload", Args: cobra.ExactArgs(2),
 		Long: `Copy a file or a directory. Write the workload's side as [KIND/]NAME:PATH, and a local path that contains a colon
-with ./ in front. If the destination is a directory, the source is copied into it. The image needs sh and tar.`,
+with ./ in front. If the destination is a directory, the source is copied into it. The image needs sh and tar.
+An interrupted copy of a directory to a workload can leave a partial file.`,
 		Example: "  muster cp train:/results/model.pt .\n  muster cp data notebook/lab:data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			from, to := splitRemote(args[0]), splitRemote(args[1])

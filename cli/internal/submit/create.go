@@ -13,7 +13,7 @@ import (
 )
 
 // createDirectly creates a job with the Kubernetes API.
-func createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Submission) (request.Result, error) {
+func (s *submission) createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Submission) (request.Result, error) {
 	scheduler, err := conn.SchedulerSettings(ctx)
 	if err == nil {
 		err = r.Kind.Complete(r.Object, scheduler.Name)
@@ -21,10 +21,12 @@ func createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Sub
 	if err != nil {
 		return request.Result{}, err
 	}
+	expected := s.predict(ctx, r, scheduler.Name)
 	result, err := request.Create(ctx, workload.Objects{Cluster: conn}, r)
 	if meta.IsNoMatchError(err) {
 		err = workload.ErrMissingKind(r.Kind)
 	}
+	result.Warnings = append(result.Warnings, startWarnings(r, expected)...)
 	return result, err
 }
 
@@ -36,7 +38,7 @@ func createRemotely(ctx context.Context, s *apiclient.Server, r *request.Submiss
 	}
 	r.Object.SetName(created.Name)
 	r.Object.SetUID(created.ID)
-	return request.Result{Replaced: created.Replaced, Warnings: created.Warnings}, nil
+	return request.Result{Replaced: created.Replaced, Warnings: append(created.Warnings, startWarnings(r, &created.Forecast.Prediction)...)}, nil
 }
 
 // create submits a job and sets its name, or only validates the job if dryRun is set. The warnings of the result
@@ -51,7 +53,7 @@ func (s *submission) create(
 	if conn.Server != nil {
 		return createRemotely(ctx, conn.Server, r)
 	}
-	return createDirectly(ctx, conn, r)
+	return s.createDirectly(ctx, conn, r)
 }
 
 // kindOf returns the kind of an object that is submitted.

@@ -68,6 +68,8 @@ type submission struct {
 	wait, dryRun bool
 	warned       []string
 	options      submitOptions
+	// forecasts counts the what-if queries.
+	forecasts int
 	// defaults caches the Spark defaults of one namespace.
 	defaults map[string]defaults.Set
 }

@@ -193,8 +193,12 @@ func (w *waiter) report(ctx context.Context, o *unstructured.Unstructured) (done
 	j := workload.FromObject(w.kind, o)
 	pods, _ := workload.PodsOf(ctx, w.Cluster, &j) // A user may be allowed to see only the job.
 	s := workload.StatusOf(ctx, w.Cluster, &j, pods)
+	done, err = j.Ended || s.State == jobview.Cancelled, outcome(&j, &s)
+	if done && err != nil { // The error has the cause.
+		s.Message = ""
+	}
 	w.show(workload.StatusLine(&j, &s))
-	return j.Ended || s.State == jobview.Cancelled, outcome(&j, &s)
+	return done, err
 }
 
 func outcome(j *workload.Job, s *jobview.Status) error {

@@ -180,7 +180,7 @@ type unmanagedError struct {
 // ownerOf returns the job that controls an object, directly or through a JobSet. It returns nil if there is none.
 func ownerOf(ctx context.Context, c *apiclient.Cluster, o metav1.Object) *Job {
 	owner, k := jobview.ControllerOf(o)
-	if !jobview.IsPartOfJob(o) || k.IsSchedule() {
+	if k == nil || k.Class != jobview.JobClass || k.IsSchedule() {
 		return nil
 	}
 	j, err := Get(ctx, c, k, owner.Name)

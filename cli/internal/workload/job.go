@@ -145,8 +145,7 @@ func StatusLine(j *Job, s *jobview.Status) string {
 	case j.Progress:
 		line += ", " + output.FirstLine(text)
 	default:
-		first, _, _ := strings.Cut(strings.TrimSpace(strings.TrimPrefix(text, "failed: ")), "\n")
-		line += ": " + output.Sanitize(first)
+		line += ": " + output.WholeFirstLine(strings.TrimPrefix(text, "failed: "))
 	}
 	return line
 }

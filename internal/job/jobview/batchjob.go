@@ -201,7 +201,7 @@ func readBatchJob(job *batchv1.Job) Job {
 		j.State = "Running"
 	}
 	if completions := ptr.Deref(job.Spec.Completions, 0); completions > 1 && job.Status.Succeeded > 0 {
-		j.Progress = "pods " + strconv.Itoa(int(job.Status.Succeeded)) + "/" + strconv.Itoa(int(completions))
+		j.Progress = fmt.Sprintf("%d/%d pods done", job.Status.Succeeded, completions)
 	}
 	for _, c := range job.Status.Conditions {
 		if c.Status != corev1.ConditionTrue || j.Ended {

@@ -36,10 +36,12 @@ func (j *Job) NoteEviction(pod *corev1.Pod, eviction *corev1.Event) (string, err
 	next := incomplete{Job: j.Object.GetUID(), Restarts: j.restarts.Count, Pod: pod.UID, Message: Excerpt(
 		fmt.Sprintf("pod %s exited with 0 only because it was evicted: %s", pod.Name, logtail.Printable(eviction.Message)))}
 	hasSucceeded, hasFailed := pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed
-	switch isFinal := exists && stored.Stopping.IsZero(); {
+	isFinal := exists && stored.Stopping.IsZero()
+	hasLaterEviction := exists && !stored.Stopping.Before(eviction.CreationTimestamp.Time)
+	switch {
 	case hasFailed && stored.Pod == pod.UID:
 		return "", nil
-	case hasFailed, isFinal, exists && !hasSucceeded && !stored.Stopping.Before(eviction.CreationTimestamp.Time):
+	case hasFailed, isFinal, hasLaterEviction && !hasSucceeded:
 		return j.Object.GetAnnotations()[bookkeeping.Incomplete], nil
 	case !hasSucceeded:
 		next.Stopping = eviction.CreationTimestamp.UTC()
@@ -51,7 +53,13 @@ func (j *Job) NoteEviction(pod *corev1.Pod, eviction *corev1.Event) (string, err
 // IsIncomplete reports whether a pod of a job that has ended only appears to have succeeded.
 func (j *Job) IsIncomplete() bool {
 	stored, exists := j.incomplete()
-	return j.Ended && exists && (stored.Stopping.IsZero() || j.Finished.Sub(stored.Stopping) < stoppingWindow)
+	return exists && stored.decides(j)
+}
+
+// decides reports whether the eviction has caused the end of a job.
+func (i *incomplete) decides(j *Job) bool {
+	hasEndedInTime := i.Stopping.IsZero() || j.Finished.Sub(i.Stopping) < stoppingWindow
+	return j.Ended && hasEndedInTime
 }
 
 func (j *Job) incomplete() (stored incomplete, exists bool) {
@@ -63,8 +71,7 @@ func (j *Job) incomplete() (stored incomplete, exists bool) {
 }
 
 func (j *Job) failIfIncomplete() {
-	if j.IsIncomplete() && j.Phase() == Succeeded {
-		stored, _ := j.incomplete()
+	if stored, exists := j.incomplete(); exists && stored.decides(j) && j.Phase() == Succeeded {
 		j.State, j.Failed, j.Cause, j.Message = string(Failed), true, cause.Evicted, Excerpt(stored.Message)
 	}
 }

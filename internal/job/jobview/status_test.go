@@ -326,6 +326,20 @@ func TestEventsExplainRefusedPods(t *testing.T) {
 	}
 }
 
+func TestTrainersErrorExplainsOnlyATrainJobWithoutPods(t *testing.T) {
+	j, warnings := jobview.TrainJob.Stored(manifest(t, jobview.TrainJob, "metadata: {name: x, uid: u}, spec: {}")), jobview.Warnings{}
+	warnings.Note(&corev1.Event{
+		InvolvedObject: corev1.ObjectReference{UID: "u"}, Type: corev1.EventTypeWarning, Reason: "TrainJobResourcesCreationFailed",
+		Message: `ClusterTrainingRuntime "torhc" not found`, LastTimestamp: metav1.Now(),
+	})
+	for pods, want := range map[string]bool{"": true, "{spec: {nodeName: a}}": false} {
+		s := j.Status(jobview.Observed{Pods: podsOf(t, jobview.TrainJob, pods), Warnings: warnings})
+		if s.NeedsAction != want || strings.Contains(s.Message, "torhc") != want {
+			t.Errorf("with the pods %q, the status is %+v", pods, s)
+		}
+	}
+}
+
 func TestTooManyLossesExplainEveryFailureOfAJob(t *testing.T) {
 	const metadata = `metadata: {uid: j, annotations: {muster.sh/infrastructure-retries: "0", muster.sh/losses: '{"job": "j", "times": [1]}'}}, `
 	pods := podsOf(t, jobview.BatchJob, "{status: {phase: Failed, containerStatuses: [{name: main, state: {terminated: {exitCode: 143}}}]}}")

@@ -36,6 +36,8 @@ var warningCauses = map[string]cause.Code{
 	// The Job controller, the training operator and KubeRay each have their own reasons for a refused pod.
 	"FailedCreate": cause.PodRefused, "FailedCreatePod": cause.PodRefused,
 	"FailedToCreateHeadPod": cause.PodRefused, "FailedToCreateWorkerPod": cause.PodRefused,
+	// Trainer cannot create the JobSet, for example because the runtime does not exist.
+	"TrainJobResourcesCreationFailed": cause.PodRefused,
 }
 
 // nameKey returns the key in Warnings for an object that is known only by name, because the workload does not record
@@ -115,6 +117,9 @@ func (j *Job) refusal(seen *Observed) Finding {
 		return Finding{j.Cause, j.Message}
 	}
 	latest := seen.Warnings[j.Object.GetUID()]
+	if j.hasRuntime && len(seen.Pods) > 0 { // Trainer also reports failed updates of an existing JobSet.
+		latest = Warning{}
+	}
 	for _, key := range j.creators {
 		// An earlier workload with the same name may have left events.
 		if w := seen.Warnings[key]; w.at.After(latest.at) && !w.at.Before(j.Object.GetCreationTimestamp().Time) {

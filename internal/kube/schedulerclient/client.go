@@ -20,11 +20,12 @@ import (
 	"muster.sh/muster/api/visibility/v1alpha1"
 )
 
-// retries is how often a request is retried, at intervals of one second, during a change of leader.
-const retries = 3
-
 // Client queries the scheduler.
-type Client struct{ rest rest.Interface }
+type Client struct {
+	rest rest.Interface
+	// Retries is how often a request is repeated, at intervals of one second, while the scheduler is busy or changes its leader.
+	Retries int
+}
 
 // New returns a client that uses the credentials in config.
 func New(config *rest.Config) (*Client, error) {
@@ -45,7 +46,7 @@ func NewFor(config *rest.Config, httpClient *http.Client) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{client}, nil
+	return &Client{rest: client, Retries: 3}, nil
 }
 
 // Gang returns the gang that the pods of an object belong to. An empty kind matches any kind.
@@ -72,7 +73,7 @@ func (c *Client) gang(ctx context.Context, namespace, kind, name string, alterna
 		request.Param("alternatives", "true")
 	}
 	var g v1alpha1.Gang
-	return &g.Status, send(ctx, request, &g)
+	return &g.Status, c.send(ctx, request, &g)
 }
 
 // Queues returns one page of queues. The query can contain a continue token.
@@ -82,7 +83,7 @@ func (c *Client) Queues(ctx context.Context, query url.Values) (*explainv1.Queue
 		request.Param(name, values[0])
 	}
 	var list v1alpha1.QueueList
-	if err := send(ctx, request, &list); err != nil {
+	if err := c.send(ctx, request, &list); err != nil {
 		return nil, err
 	}
 	page := &explainv1.QueueList{Continue: list.Continue, Total: list.Total, Unavailable: list.Unavailable}
@@ -95,7 +96,7 @@ func (c *Client) Queues(ctx context.Context, query url.Values) (*explainv1.Queue
 // Queue returns one queue.
 func (c *Client) Queue(ctx context.Context, name string) (*explainv1.Queue, error) {
 	var q v1alpha1.Queue
-	return &q.Status, send(ctx, c.rest.Get().Resource("queues").Name(name), &q)
+	return &q.Status, c.send(ctx, c.rest.Get().Resource("queues").Name(name), &q)
 }
 
 // AllQueues returns the queues of all pages.
@@ -125,7 +126,7 @@ func (c *Client) Nodes(ctx context.Context, query url.Values) (*explainv1.NodeLi
 		request.Param(name, values[0])
 	}
 	var list v1alpha1.NodeList
-	if err := send(ctx, request, &list); err != nil {
+	if err := c.send(ctx, request, &list); err != nil {
 		return nil, err
 	}
 	page := &explainv1.NodeList{Continue: list.Continue, Items: make([]explainv1.Node, len(list.Items))}
@@ -144,7 +145,7 @@ func (c *Client) WhatIf(ctx context.Context, namespace string, spec explainv1.Wh
 		return nil, err
 	}
 	var response v1alpha1.WhatIf
-	if err := send(ctx, c.rest.Post().Namespace(namespace).Resource("whatifs").Body(body), &response); err != nil {
+	if err := c.send(ctx, c.rest.Post().Namespace(namespace).Resource("whatifs").Body(body), &response); err != nil {
 		return nil, err
 	}
 	if response.Status == nil {
@@ -153,8 +154,8 @@ func (c *Client) WhatIf(ctx context.Context, namespace string, spec explainv1.Wh
 	return response.Status, nil
 }
 
-func send(ctx context.Context, request *rest.Request, into any) error {
-	response := request.MaxRetries(retries).Do(ctx)
+func (c *Client) send(ctx context.Context, request *rest.Request, into any) error {
+	response := request.MaxRetries(c.Retries).Do(ctx)
 	if err := response.Error(); err != nil {
 		return explainError(err)
 	}

@@ -30,6 +30,9 @@ func TestScriptsRun(t *testing.T) {
 	signedIn.must(signedIn.LoadImage(signedIn.ctx, image))
 	direct := signedIn
 	direct.connection = []string{"--kubeconfig", direct.Kubeconfig()}
+	for _, u := range []user{signedIn, direct} { // The server forecasts only a few submissions at once.
+		u.expect(u.run("", submit+" --topology rak -- true"), "Warning: job/script-", "no suitable node has the topology label rak", "!error:")
+	}
 	keepsAShellThroughAnOutage(signedIn)
 	for name, c := range map[string]struct {
 		user
@@ -68,7 +71,7 @@ func runsAFolder(u user) {
 func restartsATFJob(u user) {
 	u.expect(u.run("", submit+" --framework tensorflow --nodes 2 --retries 1 --follow -- sh -c", `echo $TF_CONFIG; `+failsOnce),
 		"tf/script-", `"worker":[`, "run 1 of rank 0", "run 1 of rank 1", "!error:")
-	u.expect(u.run("", submit+" --workdir . -- true"), "error: --workdir needs Muster's server")
+	u.expect(u.run("", submit+" --workdir . -- true"), "error: --workdir: an upload needs Muster's server")
 }
 
 func survivesAnEviction(u user) {
