@@ -19,7 +19,6 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/fault"
-	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/manifest"
 	"muster.sh/muster/internal/job/request"
@@ -70,7 +69,6 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 		return nil, at("query.gpuMemory", problem.New(http.StatusBadRequest, "gpuMemory: "+err.Error(), "Correct the request."))
 	}
 	s.warnings = slices.Concat(s.warnings, ignored, notes)
-	s.warnings = append(s.warnings, bookkeeping.UnknownAnnotations(o.GetAnnotations())...)
 	if err := checkAnnotations(o.GetAnnotations()); err != nil {
 		return nil, err
 	}

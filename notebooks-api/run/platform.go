@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"muster.sh/muster/internal/job/joblog"
+	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/auth"
@@ -78,7 +79,9 @@ func (p *platform) setupClients(config *rest.Config) (err error) {
 	if p.callerClients.Cluster, err = kubernetes.NewForConfigAndClient(p.callerConfig, charged); err != nil {
 		return err
 	}
-	if p.callerClients.Objects, err = dynamic.NewForConfigAndClient(p.callerConfig, charged); err != nil {
+	warned := rest.CopyConfig(p.callerConfig)
+	warned.WarningHandlerWithContext = request.ServerWarnings{}
+	if p.callerClients.Objects, err = dynamic.NewForConfigAndClient(warned, charged); err != nil {
 		return err
 	}
 	p.pods = tunnel.NewDialer(p.callerConfig, p.callerClients.Cluster)

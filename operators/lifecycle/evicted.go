@@ -72,7 +72,11 @@ func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod, eviction
 		if err != nil || stored.GetUID() != owner.UID {
 			return err
 		}
-		if err := r.mark(ctx, new(k.Stored(stored)), pod, eviction); err != nil {
+		job := k.Stored(stored)
+		if !job.DependsOn(pod) {
+			return nil
+		}
+		if err := r.mark(ctx, &job, pod, eviction); err != nil {
 			return err
 		}
 		outer := outerKind[k]
@@ -106,10 +110,13 @@ func (f *finder) describe(ctx context.Context, k *jobview.Kind, o client.Object)
 	if !f.live || j.End != after.Succeeded || !isJudgedByOthers(k) {
 		return j
 	}
-	pods, err := listPods(ctx, f.Live, new(k.Of(o)), "status.phase=Succeeded")
-	checked := make([]*corev1.Pod, len(pods))
+	job := k.Of(o)
+	pods, err := listPods(ctx, f.Live, &job, "status.phase=Succeeded")
+	var checked []*corev1.Pod
 	for i := range pods {
-		checked[i] = &pods[i]
+		if job.DependsOn(&pods[i]) {
+			checked = append(checked, &pods[i])
+		}
 	}
 	f.err = errors.Join(f.err, err, podloss.FailEvicted(ctx, f.Live, checked...))
 	for _, pod := range checked {

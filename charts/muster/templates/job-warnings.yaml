@@ -26,7 +26,7 @@ spec:
         !t.?metadata.?annotations[?'muster.sh/gang-members'].hasValue() || t.spec.?schedulerName.orValue('') != 'default-scheduler')
       message: >-
         its pods have muster.sh/gang-members, but name the default scheduler, which has no queues or gangs. Set schedulerName to
-        {{ first $names }}, or use muster submit -f FILE
+        {{ first $names }}, or omit it and use muster submit
     {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -58,3 +58,14 @@ func TestAJobIsIncompleteIfAnEvictedPodHasSucceeded(t *testing.T) {
 		}
 	})
 }
+
+func TestAJobDoesNotDependOnIndexesThatItsSuccessPolicyOmits(t *testing.T) {
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{batchv1.JobCompletionIndexAnnotation: "3"}}}
+	for rules, want := range map[string]bool{
+		`{succeededIndexes: "0,4-5"}`: false, `{succeededIndexes: "0"}, {succeededIndexes: "2-3"}`: true, `{succeededCount: 1}`: true,
+	} {
+		if got := new(BatchJob.Stored(manifestOf(t, BatchJob, "spec: {successPolicy: {rules: ["+rules+"]}}"))).DependsOn(pod); got != want {
+			t.Errorf("%s: got %t", rules, got)
+		}
+	}
+}

@@ -1,10 +1,13 @@
 package jobview
 
 import (
+	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 )
 
@@ -31,18 +34,41 @@ func IndexesOf(job *batchv1.Job) *Indexes {
 }
 
 // CountIndexes returns the number of indexes in a list in Kubernetes' format, such as 1,3-5.
-func CountIndexes(text string) int {
-	n := 0
-	for part := range strings.SplitSeq(text, ",") {
-		first, last, isRange := strings.Cut(part, "-")
-		from, err := strconv.Atoi(first)
-		if err != nil {
-			continue
-		}
-		n++
-		if to, err := strconv.Atoi(last); isRange && err == nil {
-			n += to - from
-		}
+func CountIndexes(text string) (n int) {
+	for first, last := range indexRanges(text) {
+		n += last - first + 1
 	}
 	return n
+}
+
+// indexRanges yields the first and the last index of each part of a list.
+func indexRanges(text string) iter.Seq2[int, int] {
+	return func(yield func(int, int) bool) {
+		for part := range strings.SplitSeq(text, ",") {
+			from, to, _ := strings.Cut(part, "-")
+			first, err := strconv.Atoi(from)
+			last, _ := strconv.Atoi(to) // A single index has no end.
+			if err == nil && !yield(first, max(first, last)) {
+				return
+			}
+		}
+	}
+}
+
+// DependsOn reports whether the success of a pod can count toward the success of the job. The success policy of a Job can name other
+// indexes.
+func (j *Job) DependsOn(pod *corev1.Pod) bool {
+	job, isJob := j.Object.(*batchv1.Job)
+	index, err := strconv.Atoi(pod.Annotations[batchv1.JobCompletionIndexAnnotation])
+	if !isJob || job.Spec.SuccessPolicy == nil || err != nil {
+		return true
+	}
+	return slices.ContainsFunc(job.Spec.SuccessPolicy.Rules, func(rule batchv1.SuccessPolicyRule) bool {
+		for first, last := range indexRanges(ptr.Deref(rule.SucceededIndexes, "")) {
+			if first <= index && index <= last {
+				return true
+			}
+		}
+		return rule.SucceededIndexes == nil
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -62,7 +63,8 @@ func nameTaken(problem, fix string) *fault.Error {
 // Create creates a workload. It deletes a job only after the API server has validated the replacement.
 func Create(ctx context.Context, objects Objects, r *Submission) (Result, error) {
 	var result Result
-	o := r.Object
+	var fromServer []string
+	ctx, o := context.WithValue(ctx, serverWarnings{}, &fromServer), r.Object
 	if err := checkUploads(r.Kind, o); err != nil {
 		return result, err
 	}
@@ -80,7 +82,7 @@ func Create(ctx context.Context, objects Objects, r *Submission) (Result, error)
 		result, err = r.replace(ctx, objects)
 	}
 	if err == nil {
-		result.Warnings = append(result.Warnings, r.warnings(ctx, objects)...)
+		result.Warnings = slices.Concat(fromServer, result.Warnings, r.warnings(ctx, objects))
 	}
 	switch {
 	case err != nil || namesake == nil || result.Repeated:

@@ -3,15 +3,19 @@ package request
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/spelling"
 	"muster.sh/muster/internal/job/after"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/podclass"
 )
@@ -25,6 +29,7 @@ func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []
 			warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
 		}
 	}
+	warnings = append(warnings, metadataWarnings(r.Object)...)
 	if invalid := job.InvalidAnnotations(); invalid != "" {
 		warnings = append(warnings, invalid)
 	}
@@ -42,6 +47,39 @@ func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []
 		}
 	}
 	return warnings
+}
+
+// metadataWarnings describes the labels and annotations that have no effect.
+func metadataWarnings(o metav1.Object) []string {
+	annotations := o.GetAnnotations()
+	warnings := bookkeeping.UnknownAnnotations(annotations)
+	if annotations[v1alpha1.AfterFailureAnnotation] != "" && annotations[v1alpha1.AfterAnnotation] == "" {
+		warnings = append(warnings, v1alpha1.AfterFailureAnnotation+" has no effect without "+v1alpha1.AfterAnnotation)
+	}
+	settings := []string{v1alpha1.QueueLabel, v1alpha1.ClassLabel, v1alpha1.LentCapacityLabel}
+	for _, key := range slices.Sorted(maps.Keys(o.GetLabels())) {
+		const maxTypos = 2
+		switch similar := spelling.Nearest(settings, key, maxTypos); {
+		case key != v1alpha1.GangLabel && slices.Contains(v1alpha1.Annotations(), key):
+			warnings = append(warnings, key+" is an annotation, not a label; move it to metadata.annotations")
+		case similar != "" && similar != key:
+			warnings = append(warnings, fmt.Sprintf("label %s doesn't exist; did you mean %s?", key, similar))
+		}
+	}
+	return warnings
+}
+
+// serverWarnings is the context key of the list to which ServerWarnings adds.
+type serverWarnings struct{}
+
+// ServerWarnings is a warning handler for the client behind Objects. It adds the API server's warnings to the result of Create.
+type ServerWarnings struct{}
+
+// HandleWarningHeaderWithContext implements rest.WarningHandlerWithContext.
+func (ServerWarnings) HandleWarningHeaderWithContext(ctx context.Context, _ int, _, text string) {
+	if list, ok := ctx.Value(serverWarnings{}).(*[]string); ok && !slices.Contains(*list, text) {
+		*list = append(*list, text)
+	}
 }
 
 func requestsMemory(c corev1.Container) bool {

@@ -8,13 +8,14 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-const idleJob = `{apiVersion: batch/v1, kind: Job, metadata: {name: same, labels: {muster.sh/queue: default}},
+const idleJob = `{apiVersion: batch/v1, kind: Job, metadata: {name: same, labels: {muster.sh/queue: default},
+  annotations: {muster.sh/time-limt: 2h}},
   spec: {template: {spec: {restartPolicy: Never, containers: [{name: main, image: simulated}]}}}}`
 
 // sameOperations lists commands with a part of their output, or of their error after an exclamation mark.
 var sameOperations = [][2]string{
 	{"submit -f - --dry-run", "same"},
-	{"submit -f -", "job/same submitted"},
+	{"submit -f -", "did you mean muster.sh/time-limit?\njob/same submitted"},
 	{"submit -f -", "!already"},
 	{"suspend same", "job/same suspended"},
 	{"resume same", "job/same resumed"},

@@ -1,0 +1,28 @@
+package request
+
+import (
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+)
+
+func TestMisplacedAndMistypedSettingsGetAWarning(t *testing.T) {
+	for metadata, want := range map[string]string{
+		"annotations: {muster.sh/time-limt: 2h}":       "did you mean muster.sh/time-limit?",
+		"annotations: {muster.sh/after-failure: wait}": "no effect without muster.sh/after",
+		"labels: {muster.sh/flavors: h100}":            "is an annotation, not a label",
+		"labels: {muster.sh/queu: nlp}":                "did you mean muster.sh/queue?",
+
+		"{labels: {muster.sh/queue: nlp, muster.sh/gang: a, muster.sh/rerun: b}, annotations: {muster.sh/after: a, muster.sh/after-failure: wait}}": "",
+	} {
+		var o metav1.ObjectMeta
+		if err := yaml.Unmarshal([]byte(metadata), &o); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(metadataWarnings(&o), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", metadata, got, want)
+		}
+	}
+}
