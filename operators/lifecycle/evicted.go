@@ -63,7 +63,7 @@ func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod, eviction
 		return r.mark(ctx, new(jobview.Submitted.Of(pod)), pod, eviction)
 	}
 	owner, k := jobview.ControllerOf(pod)
-	if k == nil || !isJudgedByOthers(k) {
+	if k == nil || !k.IsJudgedByOthers() {
 		return nil
 	}
 	for {
@@ -89,12 +89,6 @@ func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod, eviction
 // outerKind maps a kind of job to the kind that can take its outcome from such jobs.
 var outerKind = map[*jobview.Kind]*jobview.Kind{jobview.BatchJob: jobview.JobSet, jobview.JobSet: jobview.TrainJob}
 
-// isJudgedByOthers reports whether another project's controller decides the outcome of a kind of job.
-func isJudgedByOthers(k *jobview.Kind) bool {
-	_, isOwn := operatorOf[k]
-	return k.Class == jobview.JobClass && !k.IsSchedule() && !isOwn
-}
-
 func (r *evictionRecorder) mark(ctx context.Context, job *jobview.Job, pod *corev1.Pod, eviction *corev1.Event) error {
 	o := job.Object
 	text, err := job.NoteEviction(pod, eviction)
@@ -107,7 +101,7 @@ func (r *evictionRecorder) mark(ctx context.Context, job *jobview.Job, pod *core
 // describe is like the function describe. A live finder does not rely on the evictionRecorder being faster than the job's controller.
 func (f *finder) describe(ctx context.Context, k *jobview.Kind, o client.Object) after.Job {
 	j := describe(k, o)
-	if !f.live || j.End != after.Succeeded || !isJudgedByOthers(k) {
+	if !f.live || j.End != after.Succeeded || !k.IsJudgedByOthers() {
 		return j
 	}
 	job := k.Of(o)

@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/forecast"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/spark/plan"
 )
@@ -21,7 +22,8 @@ const maxForecasts, forecastTimeout = 4, time.Second
 
 // predict asks the scheduler whether a job would start, as Muster's server does. It returns nil if there is no answer.
 func (s *submission) predict(ctx context.Context, r *request.Submission, schedulerName string) *explainv1.Prediction {
-	if r.DryRun || r.Kind.IsSchedule() || after.Holds(r.Object) || s.forecasts == maxForecasts {
+	startsNext := r.Kind.Class == jobview.JobClass && !after.Holds(r.Object)
+	if r.DryRun || !startsNext || s.forecasts == maxForecasts {
 		return nil
 	}
 	s.forecasts++

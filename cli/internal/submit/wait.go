@@ -66,6 +66,8 @@ func awaitNamed(ctx context.Context, conn *apiclient.Cluster, out io.Writer, nam
 		switch deleted := workload.GetDeleted(ctx, conn, workload.FindDeleted(ctx, conn, name, err)); {
 		case deleted != nil:
 			result = errors.Join(result, outcomeOfDeleted(conn, name, deleted))
+		case ctx.Err() != nil:
+			return unknownResult(fmt.Errorf("stopped waiting before %s was found", name))
 		case err != nil:
 			return unknownResult(err)
 		case j.Kind.IsSchedule():
@@ -205,7 +207,7 @@ func outcome(j *workload.Job, s *jobview.Status) error {
 	if s.State == jobview.Cancelled {
 		return fmt.Errorf("%s was %s", j.Name(), j.Cancellation())
 	}
-	if j.Failed {
+	if s.State == jobview.Failed {
 		return fmt.Errorf("%s has failed: %s", j.Name(), strings.TrimPrefix(output.Sanitize(s.Message), "failed: "))
 	}
 	return nil
@@ -218,7 +220,7 @@ func outcomeOfDeleted(c *apiclient.Cluster, name string, job *apiclient.DeletedJ
 		c.Note.Printf("%s", text)
 		return nil
 	case jobview.Failed:
-		return fmt.Errorf("%s: %s", text, strings.TrimPrefix(output.FirstLine(job.Message), "failed: "))
+		return fmt.Errorf("%s: %s", text, strings.TrimPrefix(output.WholeFirstLine(job.Message), "failed: "))
 	default: // The job may have finished while the server was down.
 		return unknownResult(errors.New(text))
 	}

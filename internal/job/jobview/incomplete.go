@@ -10,7 +10,6 @@ import (
 
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/cause"
-	"muster.sh/muster/internal/pod/logtail"
 )
 
 // incomplete records that the kubelet has evicted a pod of a job for exceeding a storage limit, and that the pod has not failed. If
@@ -33,8 +32,7 @@ const stoppingWindow = 30 * time.Second
 // about its eviction. The value is empty if the job needs no annotation.
 func (j *Job) NoteEviction(pod *corev1.Pod, eviction *corev1.Event) (string, error) {
 	stored, exists := j.incomplete()
-	next := incomplete{Job: j.Object.GetUID(), Restarts: j.restarts.Count, Pod: pod.UID, Message: Excerpt(
-		fmt.Sprintf("pod %s exited with 0 only because it was evicted: %s", pod.Name, logtail.Printable(eviction.Message)))}
+	next := incomplete{Job: j.Object.GetUID(), Restarts: j.restarts.Count, Pod: pod.UID, Message: describeIncomplete(pod.Name, eviction.Message)}
 	hasSucceeded, hasFailed := pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed
 	isFinal := exists && stored.Stopping.IsZero()
 	hasLaterEviction := exists && !stored.Stopping.Before(eviction.CreationTimestamp.Time)
@@ -74,4 +72,28 @@ func (j *Job) failIfIncomplete() {
 	if stored, exists := j.incomplete(); exists && stored.decides(j) && j.Phase() == Succeeded {
 		j.State, j.Failed, j.Cause, j.Message = string(Failed), true, cause.Evicted, Excerpt(stored.Message)
 	}
+}
+
+func describeIncomplete(pod, eviction string) string {
+	return Excerpt(fmt.Sprintf("pod %s exited with 0 only because it was evicted: %s", pod, eviction))
+}
+
+// IsJudgedByOthers reports whether another project's controller decides the outcome of a kind of job.
+func (k *Kind) IsJudgedByOthers() bool {
+	return k.Class == JobClass && !k.IsSchedule() && k != Spark && k != TensorFlow
+}
+
+// evictedKey is the suffix of a pod's UID under which Warnings holds its eviction by the kubelet.
+const evictedKey = "/evicted"
+
+// unrecordedEviction describes an eviction that makes a succeeded job incomplete, or returns "". It covers the time until the operators
+// have recorded the eviction.
+func (j *Job) unrecordedEviction(seen *Observed) string {
+	for i := range seen.Pods {
+		p := &seen.Pods[i]
+		if w, isEvicted := seen.Warnings[p.uid+evictedKey]; isEvicted && p.mayHideEviction && j.Kind.IsJudgedByOthers() && j.needs(p.index) {
+			return describeIncomplete(p.Name, w.Message)
+		}
+	}
+	return ""
 }

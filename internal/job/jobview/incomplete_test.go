@@ -8,6 +8,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"pgregory.net/rapid"
@@ -66,6 +67,22 @@ func TestAJobDoesNotDependOnIndexesThatItsSuccessPolicyOmits(t *testing.T) {
 	} {
 		if got := new(BatchJob.Stored(manifestOf(t, BatchJob, "spec: {successPolicy: {rules: ["+rules+"]}}"))).DependsOn(pod); got != want {
 			t.Errorf("%s: got %t", rules, got)
+		}
+	}
+}
+
+func TestAnEvictionFailsAJobBeforeTheOperatorsRecordIt(t *testing.T) {
+	job := BatchJob.Stored(manifestOf(t, BatchJob, `spec: {}, status: {conditions: [{type: Complete, status: "True"}]}`))
+	pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "pod"}, Status: corev1.PodStatus{Phase: corev1.PodSucceeded}}
+	pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{SizeLimit: &resource.Quantity{}}}}}
+	for source, want := range map[string]Phase{"kubelet": Failed, "descheduler": Succeeded} {
+		seen := Observed{Pods: BatchJob.InspectAll([]corev1.Pod{pod}), Warnings: Warnings{}}
+		seen.Warnings.Note(&corev1.Event{
+			InvolvedObject: corev1.ObjectReference{UID: "pod"}, Type: corev1.EventTypeWarning, Reason: "Evicted",
+			Source: corev1.EventSource{Component: source},
+		})
+		if s := job.Status(seen); s.State != want {
+			t.Errorf("evicted by the %s: got %+v", source, s)
 		}
 	}
 }

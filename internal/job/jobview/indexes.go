@@ -58,8 +58,12 @@ func indexRanges(text string) iter.Seq2[int, int] {
 // DependsOn reports whether the success of a pod can count toward the success of the job. The success policy of a Job can name other
 // indexes.
 func (j *Job) DependsOn(pod *corev1.Pod) bool {
+	return j.needs(pod.Annotations[batchv1.JobCompletionIndexAnnotation])
+}
+
+func (j *Job) needs(completionIndex string) bool {
 	job, isJob := j.Object.(*batchv1.Job)
-	index, err := strconv.Atoi(pod.Annotations[batchv1.JobCompletionIndexAnnotation])
+	index, err := strconv.Atoi(completionIndex)
 	if !isJob || job.Spec.SuccessPolicy == nil || err != nil {
 		return true
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -54,6 +55,9 @@ type PodStatus struct {
 	failed time.Time
 	// lost reports whether the cluster terminated the pod, for example by eviction, or the kubelet rejected the pod.
 	lost bool
+	// mayHideEviction is the result of podloss.MayHideEviction, and index is the completion index of such a pod.
+	mayHideEviction bool
+	index           string
 	// silentScheduler is the name of the pod's scheduler if that scheduler has not processed the pod yet.
 	silentScheduler string
 	// bypassesMuster reports whether the default scheduler has bound the pod, so that no queue is charged.
@@ -142,6 +146,9 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	}
 	s.bypassesMuster = s.Node != "" && pod.Spec.SchedulerName == corev1.DefaultSchedulerName && s.queue == ""
 	s.template = pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
+	if s.mayHideEviction = podloss.MayHideEviction(pod); s.mayHideEviction {
+		s.index = pod.Annotations[batchv1.JobCompletionIndexAnnotation]
+	}
 	s.inspectEnd(pod)
 	if k.runsSpark {
 		s.inspectSparkExit()

@@ -88,6 +88,10 @@ func (j *Job) Status(seen Observed) Status {
 		}
 	}
 	switch s.State {
+	case Succeeded:
+		if why := j.unrecordedEviction(&seen); why != "" {
+			s.State, s.Reason, f = Failed, cause.Evicted.FailedReason(), Finding{cause.Evicted, why}
+		}
 	case Failed:
 		f = seen.withProbes(j.whyFailed(&seen))
 		s.Reason = f.Cause.FailedReason()

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/job/refusal"
 	"muster.sh/muster/internal/pod/logtail"
 )
@@ -51,6 +52,8 @@ func keysOf(e *corev1.Event) []types.UID {
 	switch o := &e.InvolvedObject; {
 	case o.Kind == kubeflow.TFJobKind: // The status of a TFJob already contains the cause.
 		return nil
+	case podloss.IsKubeletEviction(e):
+		return []types.UID{o.UID + evictedKey}
 	case warningCauses[e.Reason] == "":
 		return probeKeys(e)
 	case warningCauses[e.Reason] == cause.PodRefused:
@@ -73,7 +76,7 @@ func (w Warnings) Note(e *corev1.Event) (recorded bool) {
 
 func warningOf(e *corev1.Event) Warning {
 	w := Warning{Finding: Finding{Cause: warningCauses[e.Reason]}, at: LastSeen(e)}
-	if w.Cause == "" { // The event is about a failed probe or hook.
+	if w.Cause == "" { // The event is about an eviction, or a failed probe or hook.
 		w.Message = Excerpt(strings.TrimRight(e.Message, ": \n"))
 		return w
 	}

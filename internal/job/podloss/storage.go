@@ -20,13 +20,21 @@ func LimitsStorage(pod *corev1.Pod) bool {
 		slices.ContainsFunc(slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers), limitsContainer)
 }
 
+// MayHideEviction reports whether a pod has succeeded, and only an event could show that it was evicted.
+func MayHideEviction(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded && !IsDisruptionTarget(pod) && LimitsStorage(pod)
+}
+
+// IsKubeletEviction reports whether KubeletEvictions selects an event.
+func IsKubeletEviction(e *corev1.Event) bool {
+	return e.Reason == KubeletEvictions["reason"] && e.Source.Component == KubeletEvictions["source"]
+}
+
 // FailEvicted changes the phase of each pod that has succeeded only because the kubelet evicted it for exceeding a storage limit.
 // If such a pod exits with 0, the kubelet reports neither a reason nor a condition, and only an event shows the eviction.
 // The pods must be in one namespace, and must not be shared with a cache.
 func FailEvicted(ctx context.Context, live client.Reader, pods ...*corev1.Pod) error {
-	suspects := slices.DeleteFunc(slices.Clone(pods), func(p *corev1.Pod) bool {
-		return p.Status.Phase != corev1.PodSucceeded || IsDisruptionTarget(p) || !LimitsStorage(p)
-	})
+	suspects := slices.DeleteFunc(slices.Clone(pods), func(p *corev1.Pod) bool { return !MayHideEviction(p) })
 	if len(suspects) == 0 {
 		return nil
 	}

@@ -56,7 +56,11 @@ func (s *fixture) runsSameOperations(name string) (outputs []string) {
 			}
 		}
 		want, mustFail := strings.CutPrefix(operation[1], "!")
+		s.notes.Reset()
 		out, err := s.muster(strings.Fields(strings.ReplaceAll(operation[0], "same", name)))
+		if strings.HasPrefix(operation[0], "submit") {
+			out = s.notes.String() + out
+		}
 		out = strings.ReplaceAll(out, name, "same")
 		text := out
 		if err != nil {

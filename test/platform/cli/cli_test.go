@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +34,8 @@ type fixture struct {
 	in  string
 	// signedIn is true if the CLI talks to muster-api instead of the Kubernetes API.
 	signedIn bool
+	// notes collects the standard error of the commands.
+	notes bytes.Buffer
 }
 
 func TestJobsByTheCommandLine(t *testing.T) {
@@ -259,6 +263,7 @@ func (s *fixture) muster(args []string) (string, error) {
 	root.SetArgs(args)
 	root.SetIn(strings.NewReader(s.in))
 	root.SetOut(&out)
+	root.SetErr(io.MultiWriter(&s.notes, os.Stderr))
 	err := root.ExecuteContext(s.ctx)
 	return out.String(), err
 }
