@@ -25,7 +25,8 @@ var annotations = []string{
 	RequiredTopologyAnnotation, RestartsAnnotation, RetryOfAnnotation, RuntimeAnnotation, StartTimeoutAnnotation,
 	SubmittedByAnnotation, SucceededAnnotation, SucceededIndexesAnnotation, SuspendAnnotation, TimeLimitAnnotation,
 	TimeLimitStateAnnotation, UnreadableAnnotation, QueueClassAnnotation, QueueLentCapacityAnnotation, SysctlsAnnotation,
-	StartTogetherAnnotation,
+	StartTogetherAnnotation, QueueMaxRunningAnnotation, QueueMaxPerUserAnnotation, QueueUserTurnsAnnotation,
+	QueueUsageHalfLifeAnnotation, QueueBudgetAnnotation,
 }
 
 // OfRuns lists the annotations that a schedule copies to each job that it creates.

@@ -176,6 +176,28 @@ const (
 	//
 	// Set on: Queue.
 	QueueMaxExpectedAnnotation = "muster.sh/max-expected"
+	// QueueMaxRunningAnnotation limits the number of gangs that the queue and its descendants run at once, such as "20".
+	//
+	// Set on: Queue.
+	QueueMaxRunningAnnotation = "muster.sh/max-running"
+	// QueueMaxPerUserAnnotation limits the resources of each user in the queue and its descendants, such as "cpu=64, nvidia.com/gpu=8".
+	//
+	// Set on: Queue.
+	QueueMaxPerUserAnnotation = "muster.sh/max-per-user"
+	// QueueUserTurnsAnnotation makes the users of the queue take turns, if it is "true". Descendants inherit it.
+	//
+	// Set on: Queue.
+	QueueUserTurnsAnnotation = "muster.sh/user-turns"
+	// QueueUsageHalfLifeAnnotation orders the queues that borrow by their past usage, whose weight halves after this time, such
+	// as "7d". It applies to the queue, its siblings and its descendants.
+	//
+	// Set on: Queue.
+	QueueUsageHalfLifeAnnotation = "muster.sh/usage-half-life"
+	// QueueBudgetAnnotation is the number of GPU hours in a calendar month after which the queue and its descendants go last, such
+	// as "5000".
+	//
+	// Set on: Queue.
+	QueueBudgetAnnotation = "muster.sh/gpu-hours-per-month"
 	// QueueMaxNonPreemptibleAnnotation limits the total capacity of non-preemptible gangs in the queue and its
 	// descendants, such as "cpu=10, memory=40Gi". The queue's fair share is also a limit. If neither the queue nor an
 	// ancestor has this annotation, all gangs are preemptible.

@@ -112,6 +112,8 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 		"password takes effect without a restart")
 	fs.IntVar(&f.MaxAuditRows, "max-audit-rows", 0, "the audit rows to keep for each operation of a user or an image project; 0 keeps all")
 	fs.IntVar(&f.HistoryDays, "history-days", 365, "the number of days to keep usage and the history of deleted jobs; 0 keeps them forever")
+	fs.StringVar(&f.SchedulerNamespace, "scheduler-namespace", "kube-system",
+		"the namespace of the scheduler's Lease, in which the server publishes the GPU hours of queues that have a budget")
 	fs.BoolVar(&f.BindNamespaces, "bind-namespaces", false,
 		"set this if the scheduler has queues.bindNamespaces, so that usage is billed to the queue that the scheduler charges")
 	fs.Var(timespan.NewFlag(&f.Linger, 5*time.Second), "linger", "how long the server keeps accepting requests after a termination signal")

@@ -33,6 +33,9 @@ type historyService struct {
 	follow  func(context.Context)
 	ready   func() bool
 	sampler *capacity.Sampler
+	// budgets needs the namespace of the scheduler.
+	budgets            *usage.Budgets
+	schedulerNamespace string
 	// podsOn is nil without a database.
 	podsOn func(nodes map[string]bool) []capacity.Pod
 	// refused limits the audit rows of refused requests, by caller.
@@ -63,6 +66,7 @@ func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.I
 			return kind
 		})
 	}}
+	p.budgets, p.schedulerNamespace = &usage.Budgets{Pods: pods, Store: store, Recorder: p.recorder, Log: o.Log}, o.SchedulerNamespace
 	p.podsOn = func(nodes map[string]bool) []capacity.Pod { return workloadPods(index, pods.On(nodes)) }
 	if metrics != nil {
 		p.sampler.Idle = func(ctx context.Context) ([]history.Idle, error) {
@@ -170,13 +174,13 @@ func (p *historyService) collectors() []prometheus.Collector {
 }
 
 // background returns the background tasks, which use the server's own permissions.
-func (p *historyService) background(_ kubernetes.Interface, scheduler *schedulerclient.Client) []func(context.Context) {
+func (p *historyService) background(cluster kubernetes.Interface, scheduler *schedulerclient.Client) []func(context.Context) {
 	if p.store == nil {
 		return nil
 	}
-	p.sampler.Scheduler = scheduler
+	p.sampler.Scheduler, p.budgets.ConfigMaps = scheduler, cluster.CoreV1().ConfigMaps(p.schedulerNamespace)
 	return []func(context.Context){
-		p.sampler.Run,
+		p.sampler.Run, p.budgets.Run,
 		p.follow,
 		func(ctx context.Context) {
 			p.recorder.Run(ctx, p.ready)

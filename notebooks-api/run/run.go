@@ -50,6 +50,8 @@ type Options struct {
 	Database, DatabaseFile string
 	// BindNamespaces mirrors the scheduler's queues.bindNamespaces, so that usage is billed to the queue that the scheduler charges.
 	BindNamespaces bool
+	// SchedulerNamespace has the ConfigMap for the GPU hours of the queues.
+	SchedulerNamespace string
 	// HistoryDays is the retention of the history in days. Zero means forever.
 	HistoryDays int
 	// MaxAuditRows limits the audit rows of each source. Zero means no limit.

@@ -32,14 +32,15 @@ type queueAccess struct {
 	parent     string
 	namespaces []string
 	// listed is true if the Queue has a list of namespaces, even an empty one.
-	listed bool
+	listed    bool
+	hasBudget bool
 }
 
 func accessOf(queue *unstructured.Unstructured) queueAccess {
 	var access queueAccess
 	access.parent, _, _ = unstructured.NestedString(queue.Object, "spec", "parent")
 	list, listed := queue.GetAnnotations()[v1alpha1.QueueNamespacesAnnotation]
-	access.listed = listed
+	access.listed, access.hasBudget = listed, queue.GetAnnotations()[v1alpha1.QueueBudgetAnnotation] != ""
 	for name := range strings.SplitSeq(list, ",") {
 		if name = strings.TrimSpace(name); name != "" {
 			access.namespaces = append(access.namespaces, name)

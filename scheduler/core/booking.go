@@ -153,6 +153,8 @@ func (m *Machine) deservesHold(g *group) bool {
 	switch h, until := m.holds.Of(e.Gang), g.backedOffUntil(); {
 	case g.phase != Waiting || g.isUnplaceable() || g.deniedReason() != "":
 		return false
+	case !g.mayWaitUnderCaps():
+		return h != nil && g.lentCapsUntil.After(m.now)
 	case !until.IsZero():
 		return h != nil && h.Promised && until.Before(h.At)
 	case !m.queues.Admits(e):

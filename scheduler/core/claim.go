@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
@@ -110,15 +111,20 @@ func (g *group) mayGrow() bool {
 	}
 	defer g.keepAssignment()()
 	n := g.nextMembers()
-	isWithin := func() bool { return g.queues.IsWithinShare(g.queueName(), g.quotaFor(n)) }
+	isWithin := func() bool { return g.mayClaim(g.quotaFor(n)) }
 	return !n.empty() && (isWithin() || g.firstAssignment(g.pools.mightFitLater, isWithin)) && g.deniedReason() == ""
+}
+
+// mayClaim reports whether additional resources are within the fair share of a gang's queue, and within the limit of its user.
+func (g *group) mayClaim(more resource.Vector) bool {
+	return g.queues.IsWithinShare(g.queueName(), more) && g.checkCaps(more) == nil
 }
 
 // growthWithinShare returns how many of a gang's waiting optional members fit the fair share of the gang's queue.
 func (g *group) growthWithinShare() int {
 	members := g.growthMembers()
 	return sort.Search(len(members), func(i int) bool {
-		return !g.queues.IsWithinShare(g.queueName(), g.quotaFor(need{members: members[:i+1], elastic: true}))
+		return !g.mayClaim(g.quotaFor(need{members: members[:i+1], elastic: true}))
 	})
 }
 

@@ -111,8 +111,8 @@ const maxLearned = 5000
 // Learned returns the runtime history, the holds, and the gangs that were backfilled because of a predicted runtime. count is the
 // number of changes to them so far. The event e is filled in only if count exceeds lastCount.
 func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
-	if count = m.history.Count() + m.holds.Version() + m.unsaved; count > lastCount {
-		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs()}
+	if count = m.history.Count() + m.holds.Version() + m.queues.PastChanges() + m.unsaved; count > lastCount {
+		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs(), Past: m.queues.Past()}
 		e.Holds = storedHolds(m.holds, m.groups)
 		for id, g := range m.groups {
 			if g.hasRaised() {
@@ -127,7 +127,7 @@ func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 // relearn restores the state that a previous leader got from Learned.
 func (m *Machine) relearn(e RunsLearned) {
 	m.history.Relearn(e.Runs)
-	m.learnedBy, m.earlierHolds, m.earlierRaising = e.At, e.Holds, e.Raising
+	m.learnedBy, m.earlierHolds, m.earlierRaising, m.earlierPast = e.At, e.Holds, e.Raising, e.Past
 	for _, b := range e.Backfilled {
 		m.earlierBackfilled[b.Gang] = b
 	}

@@ -68,6 +68,8 @@ type Member struct {
 	Template   string `json:"template,omitempty"`
 	// ReplicaType is the pod's role in a training job, such as chief or worker. Only explanations use it.
 	ReplicaType string `json:"replicaType,omitempty"`
+	// User identifies the person who submitted the pod's workload, if admission has checked the name. It is never the name of a namespace.
+	User string `json:"user,omitempty"`
 	// FormerHome is the queue in which a running pod's gang started, if its namespace has named another queue since then.
 	FormerHome string `json:"formerHome,omitempty"`
 	// UnverifiedHome is true if a tenant could have written FormerHome. It then applies only if the namespace may use that queue.
@@ -151,11 +153,13 @@ type RunsLearned struct {
 	// Raising lists the running gangs that lack members only because they have raised their minimum. In the cluster, they look like
 	// gangs whose start was interrupted.
 	Raising []gang.ID `json:"raising,omitempty"`
+	// Past holds the past usage of the queues that have a half-life.
+	Past []queue.PastUsage `json:"past,omitempty"`
 }
 
 // IsEmpty reports whether there is nothing to restore.
 func (e RunsLearned) IsEmpty() bool {
-	return len(e.Runs)+len(e.Backfilled)+len(e.Holds)+len(e.Raising) == 0
+	return len(e.Runs)+len(e.Backfilled)+len(e.Holds)+len(e.Raising)+len(e.Past) == 0
 }
 
 // StoredHold records that a gang has won its turn. A new leader cannot derive that from the cluster, because it depends on the
@@ -246,6 +250,9 @@ type QueueGone struct{ Name string }
 // every gang of the namespace may use that queue. An empty Queue removes the default.
 type NamespaceSet struct{ Name, Queue string }
 
+// HoursSpent reports the GPU hours that each queue has used in this month, without its descendants.
+type HoursSpent struct{ ByQueue map[string]float64 }
+
 // NodeChosen reports the node that kube-scheduler has chosen for a member that was free to choose its node. From then
 // on kube-scheduler counts the pod on that node, although volume binding can still take a long time.
 type NodeChosen struct {
@@ -317,6 +324,7 @@ func Kinds() []Event {
 	return []Event{
 		NodeSet{}, NodeGone{}, ZonesReported{}, PodSet{}, PodGone{}, GangSet{}, GangRefused{}, GangGone{}, RunsLearned{}, PastRun{},
 		ReservationFound{}, Synced{}, Assumed{}, AssumeReverted{}, BudgetSet{}, BudgetGone{}, QueueSet{}, QueueGone{}, NamespaceSet{},
+		HoursSpent{},
 		NodeChosen{}, AtPreBind{}, AtLatch{}, Parked{}, ReservationStored{}, Evicted{}, CapacityRequestFound{}, Tick{},
 		PlanChecked{},
 	}
@@ -341,6 +349,7 @@ func (BudgetGone) isEvent()        {}
 func (QueueSet) isEvent()          {}
 func (QueueGone) isEvent()         {}
 func (NamespaceSet) isEvent()      {}
+func (HoursSpent) isEvent()        {}
 func (NodeChosen) isEvent()        {}
 func (AtPreBind) isEvent()         {}
 func (AtLatch) isEvent()           {}

@@ -6,7 +6,6 @@ import (
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
-	"muster.sh/muster/scheduler/queue"
 )
 
 // Extra describes the members beyond a gang's minimum size, when some of these members are waiting.
@@ -54,7 +53,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 		}
 		return gang.Verdict{Code: gang.OverQuota, Role: want.Role, Queue: name, Words: gang.AtMaximum(role.Max, want.Role)}
 	}
-	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.pools.quotaOf(&want.Shape).Short(g.quotaInReserve())}); lacks != nil {
+	if lacks := g.checkLimits(m.pools.quotaOf(&want.Shape).Short(g.quotaInReserve())); lacks != nil {
 		v := gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
 		if lacks.OfCluster() {
 			return g.preferBorrower(v)

@@ -79,7 +79,7 @@ func (g *group) stuck() bool {
 
 // awaitsQuota reports whether a started gang has raised its minimum size beyond the quota of its queue.
 func (g *group) awaitsQuota() bool {
-	return g.needsQuota && g.queues.CheckLimits(g.queueName(), g.demand(g.need())) != nil
+	return g.needsQuota && g.checkLimits(g.quotaFor(g.need())) != nil
 }
 
 // growStarted gives capacity to the optional members of started gangs: first within the fair shares of their queues,

@@ -46,6 +46,8 @@ type group struct {
 	launched time.Time
 	// revision changes when the gang's declaration changes, and when a required member is created or changes.
 	revision uint64
+	// submitter is the last user that a member has named.
+	submitter string
 	// admission records the queue that admitted the gang. It is set while the gang holds capacity.
 	admission *admitted
 	// classes caches the classes of similar gangs that predict this gang's runtime.
@@ -120,6 +122,8 @@ type queueing struct {
 	turn admission.Turn
 	// overruns is true if the gang has exceeded its runtime.
 	overruns bool
+	// lentCapsUntil is the end of the gangs that use this booked gang's room under a limit on running gangs or per user.
+	lentCapsUntil time.Time
 	// wouldHold is true for a hypothetical gang that would get a hold.
 	wouldHold bool
 	// leads is the line of which the last pass found the gang to be the first, if any.

@@ -15,17 +15,19 @@ import (
 
 // These properties are the guarantees of docs/concepts/guarantees.md.
 
+func TestGuaranteeOfBackfill(t *testing.T) { checkBackfill(t, newSite) }
+
 // All other jobs run for days, so a job of one minute cannot delay any of them.
-func TestGuaranteeOfBackfill(t *testing.T) {
+func checkBackfill(t *testing.T, draw func(*rapid.T) *site) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt).withFlavorShares()
+		c := draw(rt).withFlavorShares()
 		for range c.number("jobs", 2, 6) {
 			c.create(c.anyJob(48*time.Hour), c.backlog())
 		}
 		for range 3 {
 			c.settle()
 			short := c.job(2, 2, time.Minute)
-			if !c.fits(&short, func(*workload) bool { return true }) {
+			if short.user = "newcomer"; !c.fits(&short, func(*workload) bool { return true }) {
 				continue
 			}
 			w := c.addCopy(short)
@@ -222,10 +224,12 @@ func TestAGangIsBookedInARackThatAnEarlierGangCannotUse(t *testing.T) {
 	}
 }
 
+func TestGuaranteeOfAStart(t *testing.T) { checkStart(t, newSite) }
+
 // Streams of small jobs never end, and jobs for other nodes wait for days.
-func TestGuaranteeOfAStart(t *testing.T) {
+func checkStart(t *testing.T, draw func(*rapid.T) *site) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt)
+		c := draw(rt)
 		large := c.job(3, gpusPerNode, time.Hour)
 		size := int64(large.minimum) * large.shape.Request.Get(gpu)
 		if spec := c.Queues[large.queue]; c.chance("needs the whole capability", 4) {
@@ -270,7 +274,7 @@ func TestGuaranteeOfAStart(t *testing.T) {
 			for i, last := range streams {
 				if !last.started.IsZero() {
 					next := workload{queue: last.queue, minimum: 1, replicas: 1, shape: last.shape, flavors: last.flavors}
-					next.runtime, next.undeclared = last.runtime, last.undeclared
+					next.runtime, next.undeclared, next.user = last.runtime, last.undeclared, last.user
 					c.addCopy(next)
 					streams[i] = c.addCopy(next)
 				}
@@ -366,10 +370,12 @@ func checkPromises(t *testing.T, draw func(*rapid.T) *site) {
 	}
 }
 
+func TestWhatIfAgreesWithASubmission(t *testing.T) { checkWhatIf(t, newSite) }
+
 // The oracle is the outcome of submitting the job. The prediction need not hold if the new demand lets another job go first.
-func TestWhatIfAgreesWithASubmission(t *testing.T) {
+func checkWhatIf(t *testing.T, draw func(*rapid.T) *site) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt).withFlavorShares()
+		c := draw(rt).withFlavorShares()
 		for range c.number("jobs", 2, 6) {
 			c.create(c.anyJob(48*time.Hour), 1)
 		}

@@ -18,7 +18,9 @@ func (g *group) exceedsCluster() bool {
 }
 
 // exceedsLimit reports whether a gang was found to need more than its queue can ever provide.
-func (g *group) exceedsLimit() bool { return g.quota.lacks != nil && g.quota.lacks.Never }
+func (g *group) exceedsLimit() bool {
+	return g.quota.lacks != nil && g.quota.lacks.Never || g.exceedsCapAlone()
+}
 
 // skipIfInadmissible excludes a gang from the passes over the waiting gangs if the gang is too big for the cluster or
 // for its queue, and reports whether it did. Such a gang must not affect the rank of its queue or block later gangs.

@@ -73,8 +73,9 @@ type Machine struct {
 	classes admission.Classes
 	// earlierHolds lists the holds of a previous leader, until they are restored.
 	earlierHolds []StoredHold
-	// earlierRaising is the value of RunsLearned.Raising that a previous leader stored.
+	// earlierRaising and earlierPast are the values of RunsLearned that a previous leader stored.
 	earlierRaising []gang.ID
+	earlierPast    []queue.PastUsage
 	// backfilledAt is the time of the last backfill round, and backfillPause is the delay before the next round.
 	backfilledAt  time.Time
 	backfillPause time.Duration
@@ -156,6 +157,7 @@ func NewMachine(opts Options) *Machine {
 		},
 	})
 	queues.SetVictims(m.holds.VictimsUsage)
+	queues.SetWaiters(waitersOf(m))
 	return m
 }
 
@@ -171,11 +173,14 @@ func (m *Machine) Step(at time.Time, e Event) []Decision {
 		m.wakeSearches()
 	}
 	m.holds.BeginStep()
+	m.queues.Advance(m.now)
 	m.apply(e)
 	m.expire()
 	if m.synced {
 		m.refreshPools()
-		m.settle()
+		if m.settle(); m.resuming {
+			m.queues.RestorePast(m.earlierPast)
+		}
 		m.offer()
 		m.review()
 	}
@@ -237,6 +242,8 @@ func (m *Machine) apply(e Event) {
 	case NamespaceSet:
 		m.queues.SetHome(e.Name, e.Queue)
 		m.quotasChanged()
+	case HoursSpent:
+		m.queues.SetSpent(e.ByQueue)
 	case NodeChosen:
 		m.nodeChosen(e)
 	case AtPreBind:

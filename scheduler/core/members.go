@@ -178,6 +178,11 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.touch(g)
 	}
 	mem.Budgets, mem.Bound, mem.Saved, mem.Labels = t.Budgets, t.Bound, t.Saved, t.Labels
+	if t.User != "" && t.User != g.submitter {
+		g.submitter = t.User
+		m.charge(t.Gang)
+		m.touch(g)
+	}
 	mem.FormerHome, mem.UnverifiedHome = t.FormerHome, t.UnverifiedHome
 	if home := mem.formerHome(m.queues); home != "" && g.admission != nil && g.admission.formerHome != home {
 		g.admission.formerHome = home

@@ -53,7 +53,7 @@ func (m *Machine) hasTurnInAnyPool(g *group, isFirst bool) bool {
 // mayClaimShare reports whether a gang fits the fair share that the earlier gangs of its queue leave to it.
 func (m *Machine) mayClaimShare(g *group) bool {
 	asks := g.demand(g.need()).All
-	defer m.queues.SupposePending(g.decl.ID, g.queueName(), asks)()
+	defer m.queues.SupposePending(g.queueEntry(), asks)()
 	return m.queues.IsShared() && m.queues.IsWithinShare(g.queueName(), asks) &&
 		!g.isOwnLimit(m.queues.CheckLimits(g.queueName(), queue.Demand{All: asks})) && !m.mustLeaveShare(g)
 }

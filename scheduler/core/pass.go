@@ -93,6 +93,9 @@ func (p *pass) take(id gang.ID) *group {
 // skips reports whether the pass has considered a gang, or need not consider it.
 func (p *pass) skips(e queue.Entry) bool {
 	g := p.m.groups[e.Gang]
+	if g.passed != p.m.passes && p.m.queues.HasCaps() && p.skipsForCap(g) {
+		return true
+	}
 	skipped := g.passed != p.m.passes && p.round != nil && p.isBeyondDepth(g)
 	if skipped && !p.m.queues.Backfills(e.Queue) && !g.mayNotStart() {
 		p.m.turn.Stop(e.Queue)

@@ -82,6 +82,7 @@ func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 
 // startOn holds the given slots for a gang and starts it. It returns an error if the slots cannot be held.
 func (m *Machine) startOn(g *group, slots []ledger.Slot) error {
+	lendCaps(m, g)
 	txn := g.beginFor()
 	txn.Hold(slots...)
 	if _, err := txn.Commit(); err != nil {

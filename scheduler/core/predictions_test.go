@@ -30,6 +30,7 @@ func (s *steady) whatIf(name string, gpus int64) core.Prediction {
 func (s *steady) predict(w *workload) core.Prediction {
 	return s.Machine.WhatIf(gang.Gang{
 		ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: w.queue, Created: s.Now, Runtime: w.runtime, Flavors: w.flavors,
+		User:  w.user,
 		Roles: []gang.Role{{Min: w.minimum, Max: w.minimum, Expected: true, Shape: w.shape}},
 	}, w.priority)
 }

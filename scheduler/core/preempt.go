@@ -57,6 +57,8 @@ func (m *Machine) preemptBlockers(g *group) {
 // the result arrives.
 func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	switch {
+	case !g.mayWaitUnderCaps():
+		return false
 	case kind != preemption.Reclaim:
 	case m.opts.Reclaim.MaxPods == 0:
 		m.moveWithoutReclaim(g)

@@ -68,12 +68,15 @@ func (g *group) queueName() string {
 }
 
 func (g *group) queueEntry() queue.Entry {
-	e := queue.Entry{Gang: g.decl.ID, Queue: g.queueName(), Created: g.decl.Created}
+	e := queue.Entry{Gang: g.decl.ID, Queue: g.queueName(), Created: g.decl.Created, User: g.user()}
 	if g.batched != nil {
 		e.Created = g.batched.created
 	}
 	if priority, known := g.priority(); known {
 		e.Priority = g.queues.Priority(e.Queue, priority)
+	}
+	if g.phase == Waiting {
+		e.Turn = g.queues.TurnOf(e)
 	}
 	return e
 }
@@ -102,10 +105,11 @@ func (g *group) deniedReason() string {
 	return g.queues.DeniedReason(g.queueName(), g.decl.Owner.Namespace)
 }
 
-// mayNotStart reports whether a gang is barred from starting, regardless of capacity and quota.
-func (g *group) mayNotStart() bool {
-	return !g.backedOffUntil().IsZero() || g.deniedReason() != ""
-}
+// mayNotStart reports whether a gang must wait, regardless of capacity and quota.
+func (g *group) mayNotStart() bool { return g.isBarred() || g.overCap() != nil }
+
+// isBarred is like mayNotStart, but ignores the reasons that end when other gangs end.
+func (g *group) isBarred() bool { return !g.backedOffUntil().IsZero() || g.deniedReason() != "" }
 
 // formerHome returns FormerHome if it applies, and otherwise "".
 func (mem *Member) formerHome(queues *queue.Tree) string {
@@ -132,7 +136,8 @@ func (m *Machine) recharge() {
 // charge charges a gang's current usage to its queue. The remaining pods of an ended gang stay in that queue. If a
 // gang's declaration was never seen, its pods are charged to their namespace's queue.
 func (m *Machine) charge(id gang.ID) {
-	name, usage := m.queues.ChargedTo(id), queue.Demand{All: m.book.Charge(id), Expected: m.book.Expected(id)}
+	name, usage := m.queues.ChargedTo(id), queue.Demand{All: m.book.Charge(id), Expected: m.book.Expected(id), Gangs: 1}
+	usage.User = m.queues.UserOf(id)
 	switch g := m.groups[id]; {
 	case g == nil, !g.declared && g.wasDeclared:
 	case !g.declared:
@@ -145,7 +150,7 @@ func (m *Machine) charge(id gang.ID) {
 		if g.grant.queue != name {
 			g.grant = grant{} // a gang loses its non-preemptible status when it moves to another queue
 		}
-		usage.NonPreemptible = g.grant.amount
+		usage.NonPreemptible, usage.User = g.grant.amount, g.user()
 	}
 	m.queues.Charge(id, name, usage)
 	if g := m.groups[id]; g != nil {

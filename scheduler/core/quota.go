@@ -87,8 +87,11 @@ func sameRefusal(a, b *queue.Refusal) bool {
 }
 
 func quotaCode(r *queue.Refusal) gang.Code {
-	if r.Never {
+	switch {
+	case r.Never:
 		return gang.NeverInQueue
+	case r.OfCap():
+		return gang.AtLimit
 	}
 	return gang.OverQuota
 }
@@ -105,17 +108,17 @@ func (m *Machine) countWithinQuota(g *group, w *planner.Want, elastic bool, hold
 	}
 	return m.pools.countWhile(&within, func(sum resource.Vector) bool {
 		c := admission.Claim{Rank: admission.Rank{Entry: queue.Entry{Queue: name}}, Demand: queue.Demand{All: sum}}
-		return !slices.ContainsFunc(holds, func(h *admission.Hold) bool { return !m.holds.KeepsQuota(h, &c) })
+		return g.checkCaps(sum) == nil && !slices.ContainsFunc(holds, func(h *admission.Hold) bool { return !m.holds.KeepsQuota(h, &c) })
 	})
 }
 
 // demand returns the quota that a gang requests from its queue.
 func (g *group) demand(n need) queue.Demand {
-	d := queue.Demand{All: g.quotaFor(n), Expected: need{expected: n.expected}.sum()}
+	d := g.demandOf(g.quotaFor(n))
 	if g.phase == Started {
-		return queue.Demand{All: d.All}
+		return d
 	}
-	if g.wantsNonPreemptible() {
+	if d.Expected = (need{expected: n.expected}).sum(); g.wantsNonPreemptible() {
 		d.NonPreemptible = d.All
 	}
 	if rest := g.minResources().Short(d.All); !rest.IsZero() {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -268,7 +267,7 @@ func (g *group) isBalanced() bool {
 func (m *Machine) forget(id gang.ID) {
 	m.withdrawCapacityRequest(m.groups[id])
 	m.tolerances.countRoles(&m.groups[id].decl, -1)
-	m.queues.SetPending(id, "", resource.Vector{})
+	m.queues.SetPending(id, "", queue.Demand{})
 	delete(m.groups, id)
 	m.cohorts.remove(id)
 	m.holds.Drop(id)

@@ -14,7 +14,7 @@ import (
 // notePending reports a gang's pending requests to the queues.
 func (g *group) notePending() {
 	g.addsNoDemand = g.cannotStart()
-	g.queues.SetPending(g.decl.ID, g.queueName(), g.pending())
+	g.queues.SetPending(g.decl.ID, g.queueName(), g.demandOf(g.pending()))
 }
 
 // pending returns the requests of a gang's members that wait for capacity, up to the maximum size of each role. It
@@ -43,8 +43,8 @@ func (g *group) expected() []expectation {
 // cannotStart reports whether a waiting gang could not start even if its queue had all capacity.
 // Such a gang adds no demand, so it does not reduce the shares of other queues.
 func (g *group) cannotStart() bool {
-	return g.phase == Waiting &&
-		(g.mayNotStart() || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.quota.lacks != nil && g.checks.tooBig || g.exceedsLimit())
+	isTooBig := g.attempt.failed && g.isTooBig() || g.quota.lacks != nil && g.checks.tooBig
+	return g.phase == Waiting && (g.isBarred() || g.isUnplaceable() || isTooBig || g.exceedsLimit())
 }
 
 // isBeyondShare reports whether a waiting gang needs more than the fair share of its queue.

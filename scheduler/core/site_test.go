@@ -206,7 +206,7 @@ func (c *site) fits(w *workload, stays func(*workload) bool) bool {
 			return false
 		}
 	}
-	return c.committed("", inQueue) <= int64(gpusPerNode*len(c.Nodes)) &&
+	return c.fitsCaps(w, stays) && c.committed("", inQueue) <= int64(gpusPerNode*len(c.Nodes)) &&
 		c.fitsOneFlavor(w, func(node string) int64 { return gpusPerNode - onNode[node] })
 }
 

@@ -33,6 +33,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Estimate: gone, Nodes: len(g.preempts.Takes), Unknown: "it starts as soon as the preempted pods have ended"}
 	case g.preempts != nil:
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
+	case g.overCap() != nil:
+		return &Start{Unknown: "it waits for a limit on running jobs or per user"}
 	case b == nil && g.attempt.usesLent:
 		return &Start{Unknown: "lent capacity is not reserved"}
 	case b == nil && g.attempt.heldByServices:

@@ -19,7 +19,7 @@ import (
 
 // workload is a controller that keeps a number of pods in existence.
 type workload struct {
-	name, queue string
+	name, queue, user string
 	// minimum is the minimum of the workload's gang. If it is zero, each pod is its own gang.
 	minimum, replicas int
 	shape             gang.Shape
@@ -244,6 +244,7 @@ func (s *steady) replace() {
 			s.of[pod] = w
 			s.Members[pod] = &core.Member{
 				ID: pod, Namespace: "default", Name: name, Gang: id, Shape: w.shape, Created: s.Now, Priority: w.priority, Controller: controller, Role: role,
+				User: w.user,
 			}
 			if s.Members[pod].Labels = w.labels; w.template != "" {
 				s.Members[pod].Deployment, s.Members[pod].Template = w.name, w.template

@@ -32,6 +32,8 @@ func (g *group) verdictCode() gang.Code {
 		return gang.Barred
 	case g.phase == Waiting && !g.backedOffUntil().IsZero():
 		return gang.BackedOff
+	case g.overCap() != nil:
+		return quotaCode(g.overCap())
 	case g.phase == Waiting && g.quota.lacks != nil:
 		return quotaCode(g.quota.lacks)
 	case g.phase == Waiting && !g.attempt.failed:
@@ -64,7 +66,7 @@ func (g *group) isRetrying() bool {
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
 	v := m.withLimitsOfNodes(g, m.reason(g))
-	v = v.Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...).Add(g.describeSpared()...)
+	v = v.Add(g.describeOrder(v.Code)...).Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...).Add(g.describeSpared()...)
 	takesOver := func(pre *preemption.Preemption) bool { return g.mayTakeOver(m.groups[pre.For]) }
 	if waitsForTurn(v.Code) && slices.ContainsFunc(m.holds.Preemptions(), takesOver) {
 		v = v.Add("A job with a lower priority in this queue is freeing capacity. This job gets it first, with the quota, if it fits there.")
@@ -88,6 +90,19 @@ func (g *group) behind(position int) gang.Verdict {
 		Code: gang.Behind, Queue: name, Position: position, HasRuntime: g.decl.Runtime > 0,
 		InOrder: g.opts.Backfill == 0 || position > 1 && !g.queues.Backfills(name),
 	}
+}
+
+// describeOrder names the policies that let other gangs go before a waiting gang.
+func (g *group) describeOrder(code gang.Code) []string {
+	if !waitsForTurn(code) || g.phase != Waiting {
+		return nil
+	}
+	e := g.queueEntry()
+	sentences := slices.Concat(g.queues.DescribeBudget(e.Queue), g.queues.DescribePast(e.Queue, g.quotaFor(g.need())))
+	if code == gang.Behind && e.Turn > 0 {
+		sentences = append(sentences, "The users of this queue take turns.")
+	}
+	return sentences
 }
 
 // heldReasons explains why a gang that fits does not start.
@@ -248,6 +263,8 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		return gang.Verdict{Code: code, Queue: name, Detail: g.deniedReason(), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}
 	case code == gang.BackedOff:
 		return gang.Verdict{Code: code, Queue: g.queueName(), Words: g.explainBackoff()}
+	case (code == gang.AtLimit || code == gang.NeverInQueue) && g.overCap() != nil:
+		return capVerdict(g.overCap(), g.queueName())
 	case g.isUnplaceable() && (code == gang.NoRoom || code == gang.OverQuota || code == gang.Vetoed): // capacity and quota are irrelevant
 		v := g.unplaceable
 		v.Code, v.Queue = code, g.queueName()
@@ -408,7 +425,7 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 		if g.preempts != nil {
 			v.Words.Fix = "The missing pods will start when the preempted pods have terminated."
 		} else if g.awaitsQuota() {
-			lacks := m.queues.CheckLimits(g.queueName(), g.demand(n))
+			lacks := g.checkLimits(g.quotaFor(n))
 			quota := lacks.Words()
 			subject := "The missing pods are "
 			if lacks.Never {

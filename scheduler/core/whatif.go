@@ -91,7 +91,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		switch q, found := m.predictEvictions(g, e, f.Verdict.Code); {
 		case found == nil:
 			if m.opts.Reclaim.MaxPods > 0 {
-				restore := m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)
+				restore := m.queues.SupposePending(e, g.demand(g.need()).All)
 				g.blockedSince = m.now
 				g.borrower = m.describeBorrower(g, m.victimsQuery(g, e, preemption.Reclaim))
 				f.Verdict = g.preferBorrower(f.Verdict)
@@ -129,7 +129,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {
 		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
 	}
-	f.Verdict = m.withLimitsOfNodes(g, f.Verdict).Add(g.describeUnknownFlavors()...)
+	f.Verdict = m.withLimitsOfNodes(g, f.Verdict).Add(g.describeOrder(f.Verdict.Code)...).Add(g.describeUnknownFlavors()...)
 	return f
 }
 
@@ -138,6 +138,7 @@ func (g *group) withRoles(roles []gang.Role) *group {
 	variant := newGroup(g.decl.ID, g.environment)
 	variant.decl, variant.declared, variant.phase, variant.preempts = g.decl, true, Waiting, g.preempts
 	variant.decl.Roles, variant.decl.MinMember, variant.decl.MinResources, variant.decl.MaxNeeded = roles, 0, resource.Vector{}, nil
+	variant.submitter = g.submitter
 	variant.labels = map[string]gang.Labeled{}
 	for _, mem := range g.order {
 		variant.labels[mem.Role] = mem.labeled()
@@ -162,6 +163,10 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	m.supposePools(g)
 	n := g.need()
 	demand := queue.Demand{All: g.quotaWithReserve(n)}
+	if r := g.overCapWith(demand.All); r != nil {
+		f.Verdict = capVerdict(r, f.Queue)
+		return f
+	}
 	refusal := m.turn.Predict(f.Queue, demand)
 	if refusal != nil && refusal.Behind {
 		withholds := func(earlier *group) bool {
@@ -206,7 +211,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 func (m *Machine) supposeDecision(g *group, pending resource.Vector, hasQuota bool) admission.Decision {
 	j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
 	j.Admitted = hasQuota
-	defer m.queues.SupposePending(j.Gang, j.Queue, pending)()
+	defer m.queues.SupposePending(j.Entry, pending)()
 	holds := m.supposeHolds(g)
 	return holds.RenewAndDecide(j, func(h *admission.Hold) { holds.Renew(h, "") })
 }
@@ -226,6 +231,9 @@ func (m *Machine) supposeHolds(g *group) *admission.Table {
 // predictEvictions returns the victims of a hypothetical gang with the given verdict, and their query, or nil.
 func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*preemption.Query, *preemption.Found) {
 	quota := code == gang.OverQuota
+	if g.checkCaps(g.demand(g.need()).All) != nil {
+		return nil, nil
+	}
 	if quota && g.lacksQuotaOfPart() || (code == gang.Behind || m.queues.Ahead(e) > 0) && m.isBlockedBefore(g, e) {
 		return nil, nil
 	}
@@ -239,7 +247,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 		}
 		g.foundNoVictims = search.afterFailure
 		q, found, ok := m.searchInAnyPool(g, search.kind, false, func() (q *preemption.Query, found preemption.Found, ok bool) {
-			defer m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)()
+			defer m.queues.SupposePending(e, g.demand(g.need()).All)()
 			if !m.wouldSearch(g, e) {
 				return nil, found, false
 			}
@@ -297,7 +305,7 @@ func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*group) bool) bool {
 	more := hypothetical.quotaWithReserve(hypothetical.need())
 	for _, g := range m.groups {
-		if g.phase != Waiting || g.decl.ID == e.Gang || !matches(g) {
+		if g.phase != Waiting || g.decl.ID == e.Gang || !matches(g) || g.overCap() != nil {
 			continue
 		}
 		if h := m.holds.Booking(g.decl.ID); h != nil && !m.holds.Outranks(&admission.Rank{Entry: e, Asks: more}, h) {

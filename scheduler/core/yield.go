@@ -49,7 +49,7 @@ func (g *group) isStillLeaving() bool { return g.phase == Leaving && g.present[b
 // isReady reports whether a gang waits only for capacity or quota.
 func (g *group) isReady() bool {
 	return g.phase == Waiting && g.preempts == nil && !g.mayNotStart() && g.attempts == 0 && !g.awaitsReturns() && !g.isUnplaceable() &&
-		!g.futile.until.After(g.now)
+		!g.futile.until.After(g.now) && g.mayWaitUnderCaps()
 }
 
 // mayTakeOver reports whether a gang's priority gives it the capacity that is freed for another gang. other can be nil.

@@ -2,6 +2,7 @@ package effects
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -49,6 +50,7 @@ type queueSnapshot struct {
 	// closed is true if the queue was closed.
 	closed bool
 	used   own.Vector
+	budget metav1.Condition
 	// These fields count the queue's gangs in four states: waiting, starting, running with at least the minimum number
 	// of pods, and running with fewer pods.
 	pending, inqueue, running, unknown int32
@@ -59,7 +61,7 @@ func newQueueStatuses(cfg *Config) *queueStatuses {
 }
 
 func snapshotOf(r *core.QueueRecord) queueSnapshot {
-	n := queueSnapshot{created: r.Created, problem: r.Problem, closed: r.Closed, used: r.Used}
+	n := queueSnapshot{created: r.Created, problem: r.Problem, closed: r.Closed, used: r.Used, budget: budgetCondition(r)}
 	for code, count := range r.Gangs {
 		switch code {
 		case gang.Reserved:
@@ -129,7 +131,7 @@ func (q *queueStatuses) update(ctx context.Context, name string, snapshot queueS
 	if err != nil {
 		return err
 	}
-	if err := q.reportProblem(ctx, found, old, snapshot); err != nil {
+	if err := errors.Join(q.reportProblem(ctx, found, old, snapshot), q.reportBudget(ctx, found, old, snapshot.budget)); err != nil {
 		return fmt.Errorf("send event on Queue %s: %w", name, err)
 	}
 	status := old.with(snapshot, q.Clock.Now())
@@ -170,6 +172,7 @@ func (s queueStatus) with(n queueSnapshot, now time.Time) queueStatus {
 	s.Allocated = amounts(n.used)
 	s.Conditions = slices.Clone(s.Conditions)
 	meta.SetStatusCondition(&s.Conditions, n.accepted(now))
+	setBudgetCondition(&s.Conditions, n.budget, now)
 	return s
 }
 
@@ -222,10 +225,7 @@ func (q *queueStatuses) reportProblem(
 }
 
 func (q *queueStatuses) sendQueueEvent(ctx context.Context, found *unstructured.Unstructured, problem string) error {
-	e := objectEvent{
-		about: v1.ObjectReference{APIVersion: found.GetAPIVersion(), Kind: found.GetKind(), Name: found.GetName(), UID: found.GetUID()},
-		kind:  v1.EventTypeWarning, reason: "QueueRefused", note: invalid + problem, at: q.Clock.Now(),
-	}
+	e := objectEvent{about: referenceTo(found), kind: v1.EventTypeWarning, reason: "QueueRefused", note: invalid + problem, at: q.Clock.Now()}
 	if problem == "" {
 		e.kind, e.reason, e.note = v1.EventTypeNormal, "QueueAccepted", "valid again"
 	}

@@ -23,6 +23,8 @@ type API struct {
 	// Leads reports whether this replica is the leader and has loaded the cluster state. If not, it also returns the
 	// leader's identity, if known.
 	Leads func() (leader string, leads bool)
+	// UserOf, if set, returns the caller as the user of a gang.
+	UserOf func(*http.Request) string
 	// MayList reports whether the caller may list pods in a namespace. An empty namespace means all namespaces.
 	MayList func(r *http.Request, namespace string) (bool, error)
 	Now     func() time.Time

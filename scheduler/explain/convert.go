@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	v1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
@@ -71,6 +72,13 @@ func queueOf(r *core.QueueRecord, pending resource.Vector) v1.Queue {
 		Expected: amountsOf(r.Expected), MaxExpected: limitsOf(r.MaxExpected),
 		NonPreemptible: amountsOf(r.NonPreemptible), MaxNonPreemptible: limitsOf(r.MaxNonPreemptible),
 		Pending: amountsOf(pending), Share: r.Share, Waiting: r.Waiting,
+		Running: r.Running, MaxRunning: r.MaxRunning, MaxPerUser: limitsOf(r.MaxPerUser), UserTurns: r.UserTurns,
+	}
+	if r.UsageHalfLife > 0 {
+		q.PastUsage, q.UsageHalfLife = amountsOf(r.PastUsage), timespan.Format(r.UsageHalfLife)
+	}
+	if r.Budget > 0 {
+		q.Budget = &v1.QueueBudget{GPUHours: r.Budget, Used: r.Spent}
 	}
 	switch {
 	case r.Problem != "":

@@ -58,6 +58,9 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 		return new(predictionOf(&core.Prediction{Queue: q.Queue, Verdict: gang.Verdict{Code: gang.Refused, Detail: refusal.Error()}})), nil
 	}
 	g.Topology, g.NonPreemptible, g.ElasticFlavors = declared.Topology, declared.NonPreemptible, declared.ElasticFlavors
+	if a.UserOf != nil {
+		g.User = a.UserOf(r)
+	}
 	predict := func(m *core.Machine) (core.Prediction, bool) { return m.WhatIf(g, priority), true }
 	if q.InPlaceOf != nil {
 		old, err := a.find(r, q.Namespace, *q.InPlaceOf)

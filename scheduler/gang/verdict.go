@@ -31,6 +31,8 @@ const (
 	NeverInQueue Code = "NeverInQueue"
 	// OverQuota means that the gang's queue has too little quota left for the gang's minimum number of pods.
 	OverQuota Code = "OverQuota"
+	// AtLimit means that the gang's queue runs as many gangs as it may, or that the gang's user has reached a limit.
+	AtLimit Code = "AtLimit"
 	// Behind means that the gang is eligible to start, but earlier gangs are waiting for capacity.
 	Behind Code = "Behind"
 	// NoRoom means that there is currently too little free capacity.
@@ -228,6 +230,7 @@ var defaultSummaries = map[Code]string{
 	BackedOff:    "can't start yet: pods expected before never appeared",
 	NeverInQueue: "can't start: it needs more than its queue may ever have",
 	OverQuota:    "waiting for quota",
+	AtLimit:      "waiting for a limit",
 	MakingRoom:   "waiting for preempted pods to end",
 	Reserved:     "starting: capacity is reserved for the whole minimum",
 	Running:      "running",

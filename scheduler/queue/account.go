@@ -10,6 +10,15 @@ import (
 // Charge sets a gang's current usage of its queue: the capacity that its pods use, and the capacity that is held for
 // it.
 func (t *Tree) Charge(id gang.ID, queue string, charge Demand) {
+	if old := t.accounts[id]; t.scoreInterval > 0 && (old.queue != queue || !old.charge.All.Equal(charge.All)) {
+		t.meter(t.nodes[old.queue], old.charge.All.Scale(-1))
+		t.meter(t.nodes[queue], charge.All)
+	}
+	t.charge(id, queue, charge)
+}
+
+// charge is like Charge, but the past usage omits the charge.
+func (t *Tree) charge(id gang.ID, queue string, charge Demand) {
 	if charge.All.IsZero() {
 		charge = Demand{}
 	}
@@ -22,6 +31,13 @@ func (t *Tree) Charge(id gang.ID, queue string, charge Demand) {
 		delete(t.accounts, id)
 	} else {
 		t.accounts[id] = account{queue, charge}
+	}
+	if had {
+		t.nodes[old.queue].chargeUser(old.charge.User, old.charge.All.Scale(-1))
+	}
+	to.chargeUser(charge.User, charge.All)
+	if had && old.charge.User != charge.User {
+		t.version++
 	}
 	if had && old.queue == queue {
 		t.add(to, charge.plus(old.charge.negative()))
@@ -92,3 +108,6 @@ func (t *Tree) IsIn(queue, above string) bool {
 
 // ChargedTo returns the queue that a gang is charged to, or the default queue if the gang has no charge yet.
 func (t *Tree) ChargedTo(id gang.ID) string { return cmp.Or(t.accounts[id].queue, Default) }
+
+// UserOf returns the user that a gang is charged to.
+func (t *Tree) UserOf(id gang.ID) string { return t.accounts[id].charge.User }

@@ -10,6 +10,9 @@ type Demand struct {
 	Expected resource.Vector
 	// NonPreemptible is the part of All that cannot be preempted.
 	NonPreemptible resource.Vector
+	// Gangs is 1 for a whole gang, and 0 for additional members. User is the gang's user.
+	Gangs int64
+	User  string
 	// Flexible is true if the gang could also run in other pools, where it would use other quota.
 	Flexible bool
 }
@@ -25,6 +28,9 @@ const (
 	Expected Part = "expected"
 	// NonPreemptible is the demand that cannot be preempted.
 	NonPreemptible Part = "non-preemptible"
+	// Running is the number of gangs, and OfUser is the demand of one user. Only CheckCaps refuses them.
+	Running Part = "running"
+	OfUser  Part = "user"
 )
 
 // capped lists the parts that have their own limit, in the order in which they are checked.
@@ -45,15 +51,19 @@ func (d *Demand) of(p Part) resource.Vector {
 func (d *Demand) hasParts() bool { return !d.Expected.IsZero() || !d.NonPreemptible.IsZero() }
 
 func (d Demand) plus(o Demand) Demand {
-	return Demand{All: d.All.Add(o.All), Expected: d.Expected.Add(o.Expected), NonPreemptible: d.NonPreemptible.Add(o.NonPreemptible)}
+	return Demand{
+		All: d.All.Add(o.All), Expected: d.Expected.Add(o.Expected), NonPreemptible: d.NonPreemptible.Add(o.NonPreemptible),
+		Gangs: d.Gangs + o.Gangs,
+	}
 }
 
 func (d Demand) negative() Demand {
-	return Demand{All: d.All.Scale(-1), Expected: d.Expected.Scale(-1), NonPreemptible: d.NonPreemptible.Scale(-1)}
+	return Demand{All: d.All.Scale(-1), Expected: d.Expected.Scale(-1), NonPreemptible: d.NonPreemptible.Scale(-1), Gangs: -d.Gangs}
 }
 
 func (d Demand) equal(o Demand) bool {
-	return d.All.Equal(o.All) && d.Expected.Equal(o.Expected) && d.NonPreemptible.Equal(o.NonPreemptible)
+	return d.All.Equal(o.All) && d.Expected.Equal(o.Expected) && d.NonPreemptible.Equal(o.NonPreemptible) &&
+		d.Gangs == o.Gangs && d.User == o.User
 }
 
 // limitOf returns the limit of a queue, including its descendants, for one resource of a capped part. It returns false

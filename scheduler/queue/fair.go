@@ -24,17 +24,26 @@ type division struct {
 
 // SetPending records the resources that a gang waits for, in addition to the resources that its queue is already
 // charged for.
-func (t *Tree) SetPending(id gang.ID, queue string, more resource.Vector) {
+func (t *Tree) SetPending(id gang.ID, queue string, more Demand) {
 	old, had := t.pending[id]
-	if !had && more.IsZero() || old.queue == queue && old.charge.All.Equal(more) {
+	if !had && more.All.IsZero() || old.queue == queue && old.charge.equal(more) {
 		return
 	}
-	t.addPending(old.queue, old.charge.All.Scale(-1))
-	t.addPending(queue, more)
-	if t.pending[id] = (account{queue, Demand{All: more}}); more.IsZero() {
+	t.countPending(old, -1)
+	if t.pending[id] = (account{queue, more}); more.All.IsZero() {
 		delete(t.pending, id)
 	}
+	t.countPending(t.pending[id], 1)
 	t.version++
+}
+
+func (t *Tree) countPending(a account, sign int64) {
+	if a.charge.All.IsZero() {
+		return
+	}
+	more := a.charge.All.Scale(sign)
+	t.addPending(a.queue, more)
+	t.addPendingUnderCaps(a, more)
 }
 
 // Pending returns the resources that SetPending recorded for a gang.
@@ -158,7 +167,7 @@ func (t *Tree) divide() {
 	}
 	t.dividedAt = t.version
 	defer t.withoutPromises()() // resources that a preemption has promised to a gang are already counted as pending
-	t.sumDemand(t.root)
+	t.sumDemand(t.root, false)
 	t.root.demand.Each(func(name string, demand int64) {
 		limit, _ := t.limitOf(t.root, name)
 		amount, scale := max(min(demand, limit), 0), int64(1)
@@ -182,14 +191,22 @@ func (t *Tree) divideWith(queue string, more resource.Vector) {
 	t.dividedAt = 0
 }
 
-func (t *Tree) sumDemand(n *node) {
+// sumDemand omits the demand that the caps rule out. isFull is true if an ancestor runs as many gangs as it may.
+func (t *Tree) sumDemand(n *node, isFull bool) {
 	n.fair, n.contended = resource.Vector{}, n.contended[:0]
-	n.demand = n.own.Add(t.pendingIn[n.Name])
+	pending, excess := t.pendingIn[n.Name], n.users.excess
+	if isFull = isFull || n.MaxRunning > 0 && n.used.Gangs >= n.MaxRunning; isFull {
+		excess = excess.Max(n.pendingStarts)
+	}
+	if !excess.IsZero() {
+		pending = pending.Short(excess)
+	}
+	n.demand = n.own.Add(pending)
 	for _, c := range n.children {
-		t.sumDemand(c)
+		t.sumDemand(c, isFull)
 		n.demand = n.demand.Add(c.demand)
 	}
-	n.demand = n.demand.Max(n.guarantee())
+	n.demand = n.withinBudget(n.demand).Max(n.guarantee())
 	for _, limit := range n.Capability {
 		n.demand = n.demand.With(limit.Name, min(n.demand.Get(limit.Name), limit.Value))
 	}

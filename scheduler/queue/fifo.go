@@ -16,10 +16,13 @@ type Entry struct {
 	Queue string
 	// Priority takes precedence over age in the queue order.
 	Priority int64
-	Created  time.Time
+	// Turn takes precedence over age if the users of the queue take turns. See Tree.TurnOf.
+	Turn    uint64
+	Created time.Time
+	User    string
 }
 
-// FIFO is a list of waiting gangs, ordered by descending priority and then by age. Ties are ordered by name, so the
+// FIFO is a list of waiting gangs, ordered by descending priority, then by turn and age. Ties are ordered by name, so the
 // order does not depend on the order in which events arrive.
 type FIFO struct {
 	entries []Entry
@@ -107,5 +110,5 @@ func (q *FIFO) Equals(e Entry, limit int) []Entry {
 func (q *FIFO) Len() int { return len(q.entries) }
 
 func compare(a, b Entry) int {
-	return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.Created.Compare(b.Created), cmp.Compare(a.Gang, b.Gang))
+	return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Turn, b.Turn), a.Created.Compare(b.Created), cmp.Compare(a.Gang, b.Gang))
 }

@@ -9,6 +9,9 @@ func (t *Tree) MarkInadmissible(id gang.ID) {
 		n.list++
 		n.admissible.Remove(id)
 		n.noteGone(id)
+		if !t.promises[promised+id] { // A preemptor keeps its user's turn.
+			n.listOfUser(n.waiting.known[id], false)
+		}
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"muster.sh/muster/internal/resource"
-	"muster.sh/muster/scheduler/gang"
 )
 
 // Standing describes a waiting gang, for a comparison with a gang of another queue.
@@ -23,7 +22,7 @@ type Precedence int
 const (
 	Follows Precedence = iota
 	Ties
-	// PrecedesByShare means that only the booked gang must borrow.
+	// PrecedesByShare means that only the booked gang must borrow, or that it borrows with more past usage or beyond its budget.
 	PrecedesByShare
 	// PrecedesByRight means that the gang uses its queue's guarantee, or that its queue has a higher priority.
 	PrecedesByRight
@@ -53,11 +52,18 @@ func (t *Tree) Precedence(s, booked Standing) Precedence {
 	}
 	a, b := t.candidate(mine.below(theirs), mine, s), t.candidate(theirs.below(mine), theirs, booked)
 	byRight := cmp.Or(trueFirst(a.isGuaranteed(s.Asks), b.isGuaranteed(booked.Asks)), cmp.Compare(b.child.Priority, a.child.Priority))
-	switch byShare := cmp.Or(compareRights(&a, &b), trueFirst(a.fair, b.fair)); {
+	byShare, byBudget, byPast := cmp.Or(compareRights(&a, &b), trueFirst(a.fair, b.fair)), compareBudgets(&a, &b), comparePast(&a, &b)
+	switch {
+	case byBudget > 0:
+		return Follows
 	case byRight < 0:
 		return PrecedesByRight
-	case byRight > 0, byShare > 0:
+	case byBudget < 0:
+		return PrecedesByShare
+	case byRight > 0, byShare > 0, byShare == 0 && byPast > 0:
 		return Follows
+	case byShare == 0 && byPast < 0:
+		return PrecedesByShare
 	case byShare < 0 && (a.entitled || t.policy.Reclaims && !b.child.NotReclaimable && !theirs.NotReclaimable):
 		return PrecedesByShare
 	}
@@ -170,18 +176,22 @@ func (t *Tree) UnusedShare(queue string) resource.Vector {
 }
 
 // SupposePending replaces the demand of a gang, which need not exist, until restore is called.
-func (t *Tree) SupposePending(id gang.ID, queue string, more resource.Vector) (restore func()) {
-	old, had := t.pending[id]
+func (t *Tree) SupposePending(e Entry, more resource.Vector) (restore func()) {
+	old, had := t.pending[e.Gang]
+	supposed := account{e.Queue, Demand{All: more, User: e.User, Gangs: 1}}
+	if had {
+		supposed.charge.Gangs = old.charge.Gangs
+	}
 	change := func(sign int64) {
-		t.addPending(old.queue, old.charge.All.Scale(-sign))
-		t.addPending(queue, more.Scale(sign))
+		t.countPending(old, -sign)
+		t.countPending(supposed, sign)
 		t.dividedAt = 0
 	}
 	change(1)
-	t.pending[id] = account{queue, Demand{All: more}}
+	t.pending[e.Gang] = supposed
 	return func() {
-		if t.pending[id] = old; !had {
-			delete(t.pending, id)
+		if t.pending[e.Gang] = old; !had {
+			delete(t.pending, e.Gang)
 		}
 		change(-1)
 	}

@@ -6,13 +6,13 @@ import "muster.sh/muster/scheduler/gang"
 // the quota of other gangs and later preemptions, so the same capacity is never promised twice.
 func (t *Tree) Promise(to gang.ID, queue string, d Demand) {
 	t.promises[promised+to] = true
-	t.Charge(promised+to, queue, d)
+	t.charge(promised+to, queue, d)
 }
 
 // Withdraw removes the charge that Promise made for a gang.
 func (t *Tree) Withdraw(to gang.ID) {
 	delete(t.promises, promised+to)
-	t.Charge(promised+to, t.ChargedTo(promised+to), Demand{})
+	t.charge(promised+to, t.ChargedTo(promised+to), Demand{})
 }
 
 // SupposeWithdrawn withdraws the promise to a gang, if there is one, until restore is called.
@@ -122,9 +122,9 @@ func (t *Tree) suppose(more []account) (restore func()) {
 // SupposeEnded removes the usage of a gang until restore is called.
 func (t *Tree) SupposeEnded(id gang.ID) (restore func()) {
 	a, changes := t.accounts[id], t.Changes()
-	t.Charge(id, a.queue, Demand{})
+	t.charge(id, a.queue, Demand{})
 	return func() {
-		t.Charge(id, a.queue, a.charge)
+		t.charge(id, a.queue, a.charge)
 		t.supposed = t.Version() - changes
 	}
 }

@@ -14,6 +14,8 @@ type candidate struct {
 	// entitled is true if the child queue stays within its static share when the gang starts. fair is true if the queue
 	// stays within its static share or its fair share.
 	entitled, fair bool
+	// overBudget is true if a queue from leaf up to child has used up its budget.
+	overBudget bool
 }
 
 // candidate builds the candidate of the queue child from a waiting gang (next). The gang waits in the queue leaf, and
@@ -31,6 +33,7 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 func (t *Tree) candidate(child, leaf *node, s Standing) candidate {
 	b := child.branchOf(leaf)
 	c := candidate{child: child, leaf: leaf, entitled: s.Entitled || b.isEntitledTo(child.forShares(s.Asks))}
+	c.overBudget = child.overBudget(leaf) != nil
 	if c.fair = c.entitled; !c.fair && child.parent != nil && len(child.parent.children) > 1 {
 		t.divide()
 		c.fair = slices.ContainsFunc(t.namedParts(s.Asks), b.isWithinFair)
@@ -56,7 +59,7 @@ func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 		}
 	}
 	entitled := own.branchOf(mine).isEntitledTo(own.forShares(more)) // The fair share would change with the new demand.
-	return goesFirst(&candidate{child: own, leaf: mine, next: e, entitled: entitled, fair: entitled})
+	return goesFirst(&candidate{child: own, leaf: mine, next: e, entitled: entitled, fair: entitled, overBudget: own.overBudget(mine) != nil})
 }
 
 // ranking returns a heap with the candidate of each child of a queue. The candidate that goes next is at the top.

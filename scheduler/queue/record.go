@@ -42,6 +42,17 @@ type Record struct {
 	// part.
 	NonPreemptible    resource.Vector `json:"nonPreemptible,omitzero"`
 	MaxNonPreemptible Limits          `json:"maxNonPreemptible,omitempty"`
+	// Running is the number of gangs that have capacity in the queue and its descendants. The next three fields are those of Spec.
+	Running    int64  `json:"running,omitempty"`
+	MaxRunning int64  `json:"maxRunning,omitempty"`
+	MaxPerUser Limits `json:"maxPerUser,omitempty"`
+	UserTurns  bool   `json:"userTurns,omitempty"`
+	// PastUsage is the average usage, in which the weight of the past halves every UsageHalfLife.
+	PastUsage     resource.Vector `json:"pastUsage,omitzero"`
+	UsageHalfLife time.Duration   `json:"usageHalfLife,omitempty"`
+	// Budget is the number of GPU hours for a month, and Spent is the number that the queue and its descendants have used.
+	Budget float64 `json:"budget,omitempty"`
+	Spent  float64 `json:"spent,omitempty"`
 	// Share is the highest ratio of usage to entitlement among the resources that the queue is entitled to. The queue's
 	// usage of other resources appears only in Borrowed.
 	Share float64 `json:"share"`
@@ -72,6 +83,11 @@ func (n *node) record(total resource.Vector) Record {
 		Expected: n.used.Expected, MaxExpected: n.MaxExpected,
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,
 		Share: n.shareOfEntitled(), Waiting: n.waiting.Len(),
+		Running: n.used.Gangs, MaxRunning: n.MaxRunning, MaxPerUser: n.MaxPerUser, UserTurns: n.takesTurns(),
+		Budget: n.Budget, Spent: n.spent,
+	}
+	if n.past != nil {
+		r.PastUsage, r.UsageHalfLife = n.past.average(), n.past.halfLife
 	}
 	if n.parent.parent != nil {
 		r.Parent = n.parent.Name

@@ -92,14 +92,17 @@ func (n *node) dominantShare() float64 {
 // shareOfEntitled is like dominantShare, but ignores the resources to which the queue has no entitlement.
 func (n *node) shareOfEntitled() float64 { return n.used.All.WithoutLent().Share(n.entitled) }
 
-// before orders two sibling queues. It compares, in this order: the priority, whether the queue stays within its static
-// share when its first gang starts, whether the queue stays within its fair share, the dominant share, and the age of
-// the first gang.
+// before orders two sibling queues. It compares, in this order: whether the queue borrows beyond its budget, the priority, whether
+// the queue stays within its static share when its first gang starts, whether it stays within its fair share and within its
+// budget, the past usage, the dominant share, and the age of the first gang.
 func before(a, b *candidate) int {
 	return cmp.Or(
+		compareBudgets(a, b),
 		cmp.Compare(b.child.Priority, a.child.Priority),
 		compareRights(a, b),
 		trueFirst(a.fair, b.fair),
+		trueFirst(!a.overBudget, !b.overBudget),
+		comparePast(a, b),
 		cmp.Compare(a.child.dominantShare(), b.child.dominantShare()),
 		a.next.Created.Compare(b.next.Created),
 		cmp.Compare(a.child.Name, b.child.Name))

@@ -50,6 +50,16 @@ type Spec struct {
 	// MaxNonPreemptible is the maximum that non-preemptible gangs of the queue and its descendants may use. If neither
 	// the queue nor an ancestor sets it, all gangs are preemptible.
 	MaxNonPreemptible Limits `json:"maxNonPreemptible,omitempty"`
+	// MaxRunning is the number of gangs that the queue and its descendants may run at once, or zero for any number.
+	MaxRunning int64 `json:"maxRunning,omitempty"`
+	// MaxPerUser is the maximum that each user may have in the queue and its descendants.
+	MaxPerUser Limits `json:"maxPerUser,omitempty"`
+	// UserTurns is true if the users of the queue take turns. If it is nil, the parent's value applies.
+	UserTurns *bool `json:"userTurns,omitempty"`
+	// UsageHalfLife is the half-life of the past usage that orders the queue, its siblings and its descendants when they borrow.
+	UsageHalfLife time.Duration `json:"usageHalfLife,omitempty"`
+	// Budget is the number of GPU hours in a month after which the queue and its descendants go last, or zero.
+	Budget float64 `json:"budget,omitempty"`
 	// Class is the workload class of the queue's pods, and AllowsLent reports whether they may use lent capacity. If a field is
 	// not set, the value of the parent applies.
 	Class      string `json:"class,omitempty"`

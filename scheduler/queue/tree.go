@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
@@ -59,6 +60,17 @@ type Tree struct {
 	binds bool
 	// update refreshes the charges of gangs: see KeepCharged.
 	update func()
+
+	// hasCaps is true if a queue has MaxRunning or MaxPerUser.
+	hasCaps bool
+	waiters Waiters
+	// now is the time of the last Advance. The queues are ordered by their past usage every scoreInterval, which is zero if no
+	// queue has a half-life. metered counts the changes of their usage.
+	now, scoredAt time.Time
+	scoreInterval time.Duration
+	metered       uint64
+	// spent holds the GPU hours of this month, by queue.
+	spent map[string]float64
 }
 
 type account struct {
@@ -94,6 +106,14 @@ type node struct {
 	// share caches the dominant share, and is valid while fresh is true.
 	share float64
 	fresh bool
+
+	users users
+	// pendingStarts is the demand of the gangs that wait to start. It is kept only while some queue has a cap.
+	pendingStarts resource.Vector
+	// past is nil unless the queue has a half-life.
+	past *past
+	// spent is the number of GPU hours that the queue and its descendants have used in this month.
+	spent float64
 }
 
 // tally is the usage of a queue and its descendants.
@@ -210,6 +230,11 @@ func (t *Tree) Add(e Entry) {
 	if old := t.waits[e.Gang]; old != nil && old != n {
 		t.Remove(e.Gang)
 	}
+	if old, waits := n.waiting.known[e.Gang]; waits && old.User != e.User {
+		n.listOfUser(old, false)
+	}
+	n.listOfUser(e, true)
+	e.Turn = n.turnOf(e)
 	t.waits[e.Gang] = n
 	t.arrivals++
 	n.list++
@@ -233,8 +258,10 @@ func (t *Tree) Remove(id gang.ID) {
 	if n := t.waits[id]; n != nil {
 		t.arrivals++
 		n.list++
+		e := n.waiting.known[id]
 		n.waiting.Remove(id)
 		n.admissible.Remove(id)
+		n.listOfUser(e, false)
 		n.noteGone(id)
 		delete(t.waits, id)
 		delete(t.requests, id)
@@ -384,6 +411,9 @@ func (t *Tree) rebuild() {
 		t.nodes[a.queue].add(a.charge)
 	}
 	t.entitle(t.root)
+	t.countUsers()
+	t.restartMeters()
+	t.sumSpent(t.root)
 }
 
 // link sets the parent of each queue. A queue without a path to the root is placed directly below the root, and Problem

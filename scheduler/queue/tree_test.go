@@ -509,7 +509,7 @@ func TestTheFairShareOfAFlavorStaysWithinTheCapability(t *testing.T) {
 	tr := tree(queue.Spec{Name: "a", Weight: 1, Deserved: []resource.Amount{{Name: fast, Value: 6000}}, Capability: limit(4)},
 		queue.Spec{Name: "b", Weight: 1})
 	tr.SetTotal(cores(12).With(fast, 6000))
-	defer tr.SupposePending("backlog", "a", cores(6).With(fast, 6000))()
+	defer tr.SupposePending(queue.Entry{Gang: "backlog", Queue: "a"}, cores(6).With(fast, 6000))()
 	for _, r := range tr.Records() {
 		if r.Name == "a" && r.FairShare.Get(fast) != 4000 {
 			t.Errorf("the fair share is %s, want 4 CPUs of the flavor", r.FairShare)

@@ -12,6 +12,8 @@ import (
 func (r *Refusal) Words() gang.Words {
 	asked := resource.Describe(r.Resource, r.Asked)
 	switch {
+	case r.OfCap():
+		return r.capWords()
 	case r.LentDenied:
 		return gang.Words{
 			Summary: fmt.Sprintf("can't start: queue %s does not allow lent capacity", r.Queue),
@@ -123,6 +125,10 @@ func (r *Refusal) field() string {
 	switch {
 	case r.Entitled:
 		return "deserved"
+	case r.Part == Running:
+		return "muster.sh/max-running"
+	case r.Part == OfUser:
+		return "muster.sh/max-per-user"
 	case r.Part == Expected:
 		return "muster.sh/max-expected"
 	case r.Part == NonPreemptible:

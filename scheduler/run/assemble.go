@@ -49,6 +49,7 @@ func assemble(ctx context.Context, c *config.SchedulerConfiguration, on cluster)
 	member := members(c.GangSchedulerNames())
 	options := machineOptions(c)
 	e := &engine{recovered: make(chan struct{}), contention: plugin.NewContention(board), recording: newRecording(c, options)}
+	e.userOf = callerAsUser(c.Queues.IdentifyUsers)
 	machine := core.NewMachine(options)
 	e.metrics = newMetrics(e, machine)
 	e.loop = core.NewLoop(machine, core.LoopOptions{

@@ -10,6 +10,9 @@ import (
 	"k8s.io/client-go/util/flowcontrol"
 	"k8s.io/utils/clock"
 	"k8s.io/utils/lru"
+
+	"muster.sh/muster/internal/kube/outsideuser"
+	"muster.sh/muster/scheduler/source"
 )
 
 // mayListPods returns a function that reports whether a caller may list pods in a namespace, or in all namespaces.
@@ -27,6 +30,20 @@ func mayListPods(may authorizer.Authorizer) func(*http.Request, string) (bool, e
 			return true, nil
 		}
 		return false, err
+	}
+}
+
+// callerAsUser returns the function that names the user of the gangs that a caller submits.
+func callerAsUser(identifiesUsers bool) func(*http.Request) string {
+	return func(r *http.Request) string {
+		caller, known := apirequest.UserFrom(r.Context())
+		if !known || !identifiesUsers {
+			return ""
+		}
+		if names := caller.GetExtra()[outsideuser.RealName]; caller.GetName() == outsideuser.Name && len(names) > 0 {
+			return source.UserNamed(names[0])
+		}
+		return source.UserNamed(caller.GetName())
 	}
 }
 

@@ -82,8 +82,8 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 		SettleTime:                 c.Spark.SettleTime.Duration, EmptyPodGroups: takesEmptyGroups(c),
 		LearnedIn:      learnedIn,
 		Budgets:        c.Consolidation.Enabled || *c.Reclaim.Enabled,
-		BindNamespaces: c.Queues.BindNamespaces,
-		Classes:        c.Colocation.Enabled, Lending: c.Colocation.Lending,
+		BindNamespaces: c.Queues.BindNamespaces, IdentifyUsers: c.Queues.IdentifyUsers,
+		Classes: c.Colocation.Enabled, Lending: c.Colocation.Lending,
 		Recorder: e.broadcast.NewRecorder(scheme.Scheme, c.SchedulerName),
 		Devices:  utilfeature.DefaultFeatureGate.Enabled(features.DynamicResourceAllocation),
 	})

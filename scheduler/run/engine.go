@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -52,6 +53,8 @@ type engine struct {
 	writes     writes
 	metrics    *metrics
 	recording  recording
+	// userOf returns the user of the gangs that a caller submits.
+	userOf func(*http.Request) string
 	// journal records the current leadership term.
 	journal *journal.Writer
 	// recovered is closed when the loop has processed the state that existed at startup.

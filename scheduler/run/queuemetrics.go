@@ -16,6 +16,8 @@ var (
 	queueShareDesc = prometheus.NewDesc(namespace+"_queue_share",
 		"A queue's dominant share: the highest ratio of used to deserved capacity for any resource. Above 1, the queue is borrowing.",
 		[]string{"queue"}, nil)
+	queueBudgetDesc = prometheus.NewDesc(namespace+"_queue_budget_used_ratio",
+		"The part of its monthly GPU hours that a queue has used. From 1, the queue goes last.", []string{"queue"}, nil)
 	queueGangsDesc = prometheus.NewDesc(namespace+"_queue_gangs",
 		"Gangs by queue and verdict. Gangs that name an undeclared queue are counted under an empty queue name.",
 		[]string{"queue", "verdict"}, nil)
@@ -45,7 +47,7 @@ func amountDesc(name, help string) *prometheus.Desc {
 }
 
 func queueDescs() []*prometheus.Desc {
-	descs := []*prometheus.Desc{queueShareDesc, queueGangsDesc}
+	descs := []*prometheus.Desc{queueShareDesc, queueGangsDesc, queueBudgetDesc}
 	for _, a := range queueAmounts {
 		descs = append(descs, a.desc)
 	}
@@ -72,6 +74,9 @@ func (q *queueFigures) collect(gauge func(d *prometheus.Desc, v float64, labels 
 		}
 		gangs[r.Name] = r.Gangs
 		gauge(queueShareDesc, r.Share, r.Name)
+		if r.Budget > 0 {
+			gauge(queueBudgetDesc, r.Spent/r.Budget, r.Name)
+		}
 		for _, a := range queueAmounts {
 			amounts := a.of(q, r)
 			for _, name := range resources {

@@ -39,6 +39,8 @@ type settings struct {
 	emptyGroups bool
 	// bound is true if the scheduler enforces the binding of namespaces to queues.
 	bound bool
+	// identifiesUsers is true if admission checks the submitters of workloads.
+	identifiesUsers bool
 	// watchesDevices is true if the objects of dynamic resource allocation are watched.
 	watchesDevices bool
 	// classes and lending are true if workload classes and lent capacity are enabled.
@@ -95,6 +97,10 @@ type collector struct {
 	// queues holds the spec of each Queue object, as last emitted. homes maps namespaces to their queues.
 	queues map[string]queue.Spec
 	homes  map[string]string
+	// withBudget holds the queues that have a budget, and hours the GPU hours of all queues in this month.
+	withBudget map[string]*budgeted
+	hours      map[string]float64
+	submitters *submitters
 	// formerHomes holds the gangs that were running when their namespace got another queue.
 	formerHomes map[gang.ID]*formerHome
 	// flavors holds the Flavor objects, and counted holds the result of countFlavors.
@@ -139,6 +145,8 @@ type pod struct {
 	emitted *core.PodSet
 	// deletion is true if the pod was marked for deletion before it ended.
 	deletion bool
+	// awaits is the workload whose submitter is not known yet.
+	awaits workloadKey
 	// keptIn is the queue in the pod condition that storeQueue has last requested or found.
 	keptIn string
 	// These fields record the Job, claims, gates and node groups under which the pod is tracked, so that the pod's
@@ -177,7 +185,7 @@ func newCollector(s settings) *collector {
 		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{}, onNotice: map[types.UID]bool{},
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
 		devices: newDevices(), volumes: newVolumes(), queues: map[string]queue.Spec{}, homes: map[string]string{},
-		formerHomes: map[gang.ID]*formerHome{}, unpublished: map[types.UID]*pod{},
+		withBudget: map[string]*budgeted{}, formerHomes: map[gang.ID]*formerHome{}, unpublished: map[types.UID]*pod{},
 		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
 		apps:       map[gang.ID]*app{},
 		restarting: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
@@ -373,6 +381,7 @@ func (c *collector) emitPod(p *pod) {
 	if e.Member != nil {
 		e.Member.Budgets, e.Member.Shape.Volumes, e.Member.FormerHome = c.budgetsOf(p), c.volumes.of(p.obj), home
 		e.Member.UnverifiedHome = home != "" && c.formerHomes[p.gang].unverified
+		e.Member.User = c.userOf(p)
 		c.trackNotice(p, e.Member)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {
@@ -424,6 +433,7 @@ func (c *collector) endPod(p *pod, last *v1.Pod) {
 // leave removes an ended pod from its gang.
 func (c *collector) leave(p *pod) {
 	delete(c.awaited, p.obj.UID)
+	c.submitters.forget(p)
 	c.trackGates(p, nil)
 	if app := c.apps[p.gang]; app != nil && app.driver.UID == string(p.obj.UID) {
 		c.endApp(app)

@@ -25,6 +25,8 @@ type customAPI struct {
 	set, gone func(*collector, *unstructured.Unstructured)
 	// none is called when the API is no longer served.
 	none func(*collector)
+	// transform, if set, replaces trimMeta for the objects.
+	transform cache.TransformFunc
 }
 
 // crdName returns the name of the CRD.
@@ -64,6 +66,16 @@ func (w *customWatch) wait(ctx context.Context) bool {
 	synced := w.synced
 	w.mu.Unlock()
 	return synced == nil || cache.WaitFor(ctx, w.crdName(), synced)
+}
+
+// awaitAll waits for each watch.
+func awaitAll(ctx context.Context, all []*customWatch) error {
+	for _, w := range all {
+		if !w.wait(ctx) {
+			return fmt.Errorf("wait for %s: %w", w.crdName(), context.Cause(ctx))
+		}
+	}
+	return nil
 }
 
 func (w *customWatch) informer(of schema.GroupVersionResource, tweak func(*metav1.ListOptions)) cache.SharedIndexInformer {
@@ -110,6 +122,9 @@ func (w *customWatch) setServed(u *unstructured.Unstructured, served bool) {
 func (w *customWatch) begin() error {
 	ctx, stop := context.WithCancel(w.source.ctx)
 	informer := w.informer(w.resource, nil)
+	if w.transform != nil {
+		must(informer.SetTransform(w.transform))
+	}
 	// A stopped watch may still deliver events for objects that no longer exist.
 	step := func(change func(*collector)) {
 		w.source.step(func(c *collector) {

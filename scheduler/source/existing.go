@@ -55,6 +55,9 @@ func (c *collector) emitAll() {
 	for _, name := range ordered.Keys(c.homes) {
 		c.emit(core.NamespaceSet{Name: name, Queue: c.homes[name]})
 	}
+	if len(c.hours) > 0 {
+		c.emit(core.HoursSpent{ByQueue: c.hours})
+	}
 	c.emitBudgets()
 	for _, name := range ordered.Keys(c.nodes) {
 		c.emitNode(c.nodes[name])

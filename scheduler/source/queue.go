@@ -28,9 +28,19 @@ var queues = customAPI{
 	resource: volcano.SchemeGroupVersion.WithResource("queues"),
 	set: func(c *collector, u *unstructured.Unstructured) {
 		spec, groups := queueSpec(u)
+		invalid := readPolicies(u.GetAnnotations(), &spec)
 		c.setNodeGroups(spec.Name, groups)
+		if concernsUsers(&spec) {
+			c.needSubmitters()
+		}
+		if spec.Budget == 0 {
+			delete(c.withBudget, spec.Name)
+		} else if c.withBudget[spec.Name] == nil {
+			c.withBudget[spec.Name] = &budgeted{queue: queueObject(u)}
+		}
 		c.setQueue(spec)
-		notes := slices.Concat(queueNotes(u.GetAnnotations(), c.bound), ignoredFields(u, queueFields), ignoredAnnotations(u.GetAnnotations()))
+		notes := slices.Concat(invalid, c.userNotes(&spec),
+			queueNotes(u.GetAnnotations(), c.bound), ignoredFields(u, queueFields), ignoredAnnotations(u.GetAnnotations()))
 		c.notice(queueObject(u), u.GetResourceVersion(), notes)
 	},
 	gone: func(c *collector, u *unstructured.Unstructured) { c.removeQueue(u.GetName()) },
@@ -61,7 +71,7 @@ func (c *collector) setQueue(s queue.Spec) {
 // resources that the devices count as.
 func (c *collector) emitQueue(name string) {
 	s := c.queues[name]
-	for _, l := range []*queue.Limits{&s.Capability, &s.Deserved, &s.MaxExpected, &s.MaxNonPreemptible} {
+	for _, l := range []*queue.Limits{&s.Capability, &s.Deserved, &s.MaxExpected, &s.MaxNonPreemptible, &s.MaxPerUser} {
 		*l = c.devices.canonicalLimits(*l)
 	}
 	s.Guarantee = c.devices.canonicalVector(s.Guarantee)
@@ -70,6 +80,7 @@ func (c *collector) emitQueue(name string) {
 
 func (c *collector) removeQueue(name string) {
 	delete(c.queues, name)
+	delete(c.withBudget, name)
 	c.allDoubtful = true
 	c.emit(core.QueueGone{Name: name})
 	c.replaceHome(name)

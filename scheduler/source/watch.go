@@ -52,12 +52,14 @@ type Config struct {
 	// EmptyPodGroups makes this scheduler handle Volcano PodGroups that no pod refers to yet.
 	EmptyPodGroups bool
 	// LearnedIn names the ConfigMap in which previous leaders stored the run times of past gangs. If the name is empty,
-	// no ConfigMap is read.
+	// no ConfigMap is read. The GPU hours of the queues are in the same namespace.
 	LearnedIn types.NamespacedName
 	// Budgets enables watching the PodDisruptionBudgets of members.
 	Budgets bool
 	// BindNamespaces is true if the scheduler enforces the binding of namespaces to queues.
 	BindNamespaces bool
+	// IdentifyUsers is true if admission checks the submitters of workloads.
+	IdentifyUsers bool
 	// Devices enables watching the objects of dynamic resource allocation (DRA) and counting devices as resources.
 	Devices bool
 	// Classes enables BoundMembers, and Lending enables watching the capacity that nodes lend.
@@ -88,6 +90,8 @@ type Source struct {
 	priorities schedulinglisters.PriorityClassLister
 	reads      chan struct{} // semaphore that limits concurrent ConfigMap reads
 	routines   sync.WaitGroup
+	// watchWorkloadsOnce calls watchWorkloads.
+	watchWorkloadsOnce func() error
 }
 
 // New validates cfg and returns a Source that is not started yet.
@@ -119,7 +123,7 @@ func New(cfg Config) (*Source, error) {
 			addsTolerations:   cfg.ExtendedResourceToleration,
 			settle:            cfg.SettleTime, settleMax: 15 * cfg.SettleTime,
 			emptyGroups: cfg.EmptyPodGroups, bound: cfg.BindNamespaces, watchesDevices: cfg.Devices,
-			classes: cfg.Classes, lending: cfg.Lending,
+			classes: cfg.Classes, lending: cfg.Lending, identifiesUsers: cfg.IdentifyUsers,
 		}),
 		reading: map[types.UID]context.CancelFunc{},
 		reads:   make(chan struct{}, 16),
@@ -138,6 +142,7 @@ func (s *Source) Start(ctx context.Context, post func(core.Event)) error {
 	if err != nil {
 		return err
 	}
+	s.followHours(ctx)
 	s.mu.Lock()
 	s.leading, s.post = ctx, post
 	s.mu.Unlock()
@@ -151,7 +156,7 @@ func (s *Source) Start(ctx context.Context, post func(core.Event)) error {
 // Watch starts watching the cluster until ctx is canceled, and returns once the existing objects have been seen. It
 // posts nothing, so a standby replica can use it to stay ready to lead.
 func (s *Source) Watch(ctx context.Context) error {
-	s.ctx = ctx
+	s.ctx, s.watchWorkloadsOnce = ctx, sync.OnceValue(func() error { return s.watchWorkloads(ctx) })
 	kubernetes, err := s.kubernetesGroups()
 	if err != nil {
 		return err
@@ -183,10 +188,14 @@ func (s *Source) Watch(ctx context.Context) error {
 	if !cache.WaitFor(ctx, "existing objects", checks...) {
 		return fmt.Errorf("wait for existing objects: %w", context.Cause(ctx))
 	}
-	for _, w := range custom {
-		if !w.wait(ctx) {
-			return fmt.Errorf("wait for %s: %w", w.crdName(), context.Cause(ctx))
-		}
+	if err := awaitAll(ctx, custom); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	isNeeded := s.collector.submitters != nil
+	s.mu.Unlock()
+	if isNeeded { // Running gangs must have their users before any other gang starts.
+		return s.watchWorkloadsOnce()
 	}
 	return nil
 }
@@ -259,6 +268,12 @@ func (s *Source) run(e task) {
 	case expireLender:
 		s.cfg.Clock.AfterFunc(e.after, func() {
 			s.step(func(c *collector) { c.lenderExpired(e.state) })
+		})
+	case watchSubmitters:
+		s.routines.Go(func() {
+			if err := s.watchWorkloadsOnce(); err != nil && s.ctx.Err() == nil {
+				klog.FromContext(s.ctx).Error(err, "Cannot watch the submitters of workloads")
+			}
 		})
 	case keepQueue:
 		ctx := s.leading

@@ -45,7 +45,7 @@ type SchedulerConfiguration struct {
 	Reclaim Reclaim `json:"reclaim,omitzero"`
 	// Backfill lets gangs start ahead of a waiting gang if they do not delay it.
 	Backfill Backfill `json:"backfill,omitzero"`
-	// Queues configures how namespaces are bound to queues.
+	// Queues configures how namespaces and users relate to queues.
 	Queues Queues `json:"queues,omitzero"`
 	// Spark configures how the scheduler forms gangs from Spark applications.
 	Spark Spark `json:"spark,omitzero"`
@@ -268,6 +268,9 @@ type Queues struct {
 	// whose PriorityClass name starts with "system-". A Queue with an empty namespace list admits no gangs. If false,
 	// events on Queues report the effect that enabling this setting would have. Defaults to false.
 	BindNamespaces bool `json:"bindNamespaces,omitempty"`
+	// IdentifyUsers makes limits per user and turns rely on the annotation muster.sh/submitted-by, which an admission policy must
+	// check. The chart installs that policy, and sets the field with api.enabled. If false, each namespace counts as one user.
+	IdentifyUsers bool `json:"identifyUsers,omitempty"`
 }
 
 // EmptyPolicy determines how the scheduler handles a Volcano PodGroup that no pod refers to yet.

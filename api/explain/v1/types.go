@@ -385,6 +385,20 @@ type Queue struct {
 	NonPreemptible Amounts `json:"nonPreemptible,omitempty"`
 	// MaxNonPreemptible is the limit for NonPreemptible.
 	MaxNonPreemptible Amounts `json:"maxNonPreemptible,omitempty"`
+	// Running is the number of gangs that have capacity in the queue and its descendants.
+	Running int64 `json:"running,omitempty"`
+	// MaxRunning is the limit for Running.
+	MaxRunning int64 `json:"maxRunning,omitempty"`
+	// MaxPerUser is the most that each user may have in the queue and its descendants.
+	MaxPerUser Amounts `json:"maxPerUser,omitempty"`
+	// UserTurns reports whether the users of the queue take turns.
+	UserTurns bool `json:"userTurns,omitempty"`
+	// PastUsage is the average usage, in which the weight of the past halves after each UsageHalfLife.
+	PastUsage Amounts `json:"pastUsage,omitempty"`
+	// UsageHalfLife is a duration such as 7d. It is unset if past usage does not order the queue.
+	UsageHalfLife string `json:"usageHalfLife,omitempty"`
+	// Budget is set if the queue has a budget.
+	Budget *QueueBudget `json:"budget,omitempty"`
 	// Pending is the total request of the queue's own waiting gangs.
 	Pending Amounts `json:"pending,omitempty"`
 	// Blocked is the part of Pending that belongs to gangs that cannot start until a person changes something.
@@ -395,6 +409,14 @@ type Queue struct {
 	Waiting int `json:"waiting"`
 	// Gangs is the number of the queue's gangs for each verdict code.
 	Gangs map[string]int `json:"gangs,omitempty"`
+}
+
+// QueueBudget is the budget of a queue for the current month.
+type QueueBudget struct {
+	// GPUHours is the number of hours after which the queue goes last.
+	GPUHours float64 `json:"gpuHours"`
+	// Used is the number of GPU hours that the queue and its descendants have used.
+	Used float64 `json:"used"`
 }
 
 // NodeList is the response to GET /v1/nodes, sorted by name.

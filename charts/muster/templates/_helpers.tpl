@@ -191,3 +191,8 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ first . }}}
 subjects:
   - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated"}
 {{- end -}}
+
+{{/* Is not empty if an admission policy checks the annotation muster.sh/submitted-by. */}}
+{{- define "muster.checksSubmitters" -}}
+{{- if or (.Values.api | default dict).enabled ((.Values.config).queues).identifyUsers }}true{{ end }}
+{{- end }}

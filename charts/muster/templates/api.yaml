@@ -262,6 +262,7 @@ spec:
             - --artifacts={{ $artifacts.bucket | default "/var/lib/muster/artifacts" }}
             - --artifacts-address={{ $artifacts.url | default (printf "%s://%s.%s.svc" (ternary "https" "http" (ne $secret "")) $name .Release.Namespace) }}
             {{- end }}
+            - --scheduler-namespace={{ .Release.Namespace }}
             {{- if dig "queues" "bindNamespaces" false (.Values.config | default dict) }}
             - --bind-namespaces
             {{- end }}

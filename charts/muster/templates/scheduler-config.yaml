@@ -17,6 +17,9 @@
 {{- if .Values.colocation.enabled }}
 {{- $_ := set $fixed "colocation" (dict "enabled" true "lending" .Values.colocation.lending.enabled) }}
 {{- end -}}
+{{- if include "muster.checksSubmitters" . }}
+{{- $_ := set $fixed "queues" (dict "identifyUsers" true) }}
+{{- end -}}
 {{- $config := mergeOverwrite $fixed .Values.config }}
 {{- if .Values.replaceVolcano }}
 {{- $names := without (append (dig "additionalSchedulerNames" list $config) "volcano" | uniq) (get $config "schedulerName") }}

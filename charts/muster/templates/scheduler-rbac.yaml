@@ -25,6 +25,9 @@ rules:
 {{- if or .Values.colocation.enabled ((.Values.config).colocation).enabled ((.Values.config).colocation).lending }}
 {{ .Files.Get "files/scheduler-lending-rules.yaml" }}
 {{- end }}
+{{- if include "muster.checksSubmitters" . }}
+{{ .Files.Get "files/scheduler-users-rules.yaml" }}
+{{- end }}
 {{- if has "volcano" (include "muster.schedulerNames" . | fromJsonArray) }}
 {{ .Files.Get "files/scheduler-volcano-rules.yaml" }}
 {{- end }}

@@ -22,8 +22,10 @@ import (
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/job/jobview"
 )
 
 // restoration is one run of "muster restore".
@@ -139,6 +141,9 @@ func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
 	o := portable(serving)
 	switch err = r.Get(ctx, client.ObjectKeyFromObject(o), o); {
 	case apierrors.IsNotFound(err):
+		if jobview.Named(o.GetKind()) != nil { // Otherwise admission would record the administrator as the submitter.
+			o.SetAnnotations(labels.Merge(labels.Set{v1alpha1.SubmittedByAnnotation: ""}, o.GetAnnotations()))
+		}
 		if err = r.checkVolumes(ctx, saved); err == nil {
 			err = r.Create(ctx, o)
 		}

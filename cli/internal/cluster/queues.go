@@ -63,6 +63,9 @@ Flavors, lent CPU and lent memory have separate tables.`,
 				tab.Summary = ""
 				lines = append(append(lines, ""), t.Lines(tab)...)
 			}
+			if policies := policiesTable(queues, units[0]); use == "queues" && len(policies.Rows) > 0 {
+				lines = append(append(lines, ""), t.Lines(policies)...)
+			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 			return err
 		},

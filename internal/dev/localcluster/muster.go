@@ -70,8 +70,13 @@ func musterObjects(spec *Spec) (objects []*unstructured.Unstructured, err error)
 	}
 	if spec.API != nil {
 		const values = "api: {enabled: true}"
-		add(hostRoles(APIComponent, values, "api"))
+		add(hostRoles(APIComponent, values, "api", "gpu-hours"))
+		hours, renderErr := hostPolicies(APIComponent, values, "gpu-hours")
+		add(ofKinds(hours, "ConfigMap"), renderErr)
 		add(hostPolicies(APIComponent, values, "submitted-by"))
+		if spec.hasMutatingPolicies() {
+			add(hostPolicies(APIComponent, values, "record-submitter"))
+		}
 		add(unstructuredOf(apiUserObjects()))
 	}
 	if spec.provisionsVolumes() {

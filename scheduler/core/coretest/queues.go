@@ -26,3 +26,9 @@ func (w *World) SetHome(namespace, name string) {
 	}
 	w.post("namespace/"+namespace, core.NamespaceSet{Name: namespace, Queue: name})
 }
+
+// SetHours reports the GPU hours that the queues have used in this month.
+func (w *World) SetHours(hours map[string]float64) {
+	w.hours = hours
+	w.post("hours", core.HoursSpent{ByQueue: hours})
+}

@@ -103,6 +103,7 @@ type World struct {
 	evictions map[gang.PodID]*eviction
 	open      map[gang.ID]core.Epoch
 	shut      map[gang.ID]core.Epoch
+	hours     map[string]float64
 }
 
 // New returns a world whose Machine has not received any event.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,6 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/notebooks-api/history"
 	"muster.sh/muster/test/testcluster"
 )
@@ -94,6 +96,7 @@ func (s *fixture) billsTheRightParty(t *testing.T) {
 	refused("turning that pod into a driver", patch(pod, `{"labels":{"spark-role":"driver"}}`))
 	schedule := submittedBy(t, userA, strings.Replace(submittable[1], "jobTemplate: {", "jobTemplate: {metadata: {annotations: {muster.sh/submitted-by: boss}}, ", 1))
 	refused("the template of a CronJob", tenant.Create(s.ctx, schedule, client.DryRunAll))
+	s.recordsPeople(t, job)
 	allowed("cleaning up", admin.Delete(s.ctx, pod))
 	allowed("cleaning up", admin.Delete(s.ctx, job, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 
@@ -161,6 +164,55 @@ func (s *fixture) auditsBeforeResponding(t *testing.T) {
 		}
 		if response := s.send(next); response.status >= http.StatusBadRequest {
 			t.Errorf("%s: got status %d: %s", next.path, response.status, response.body)
+		}
+	}
+}
+
+// recordsPeople adds the mutating policy. existing is a job of another user.
+func (s *fixture) recordsPeople(t *testing.T, existing *unstructured.Unstructured) {
+	policies, err := chartrender.Objects("muster", "api: {enabled: true}", "record-submitter")
+	if err == nil {
+		err = s.Apply(s.ctx, policies...)
+	}
+	binding := &rbacv1.RoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: "ann"}, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "edit"},
+		Subjects: []rbacv1.Subject{{Kind: rbacv1.UserKind, Name: "ann"}},
+	}
+	if err == nil {
+		_, err = s.Client().RbacV1().RoleBindings("a").Create(s.ctx, binding, metav1.CreateOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	as := func(user string) client.Client {
+		config := rest.CopyConfig(s.RESTConfig())
+		config.Impersonate.UserName, config.QPS = user, -1
+		c, err := client.New(config, client.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	ann, account := as("ann"), as(userA)
+	testcluster.AwaitAdmission(s.ctx, t, ann, submittedBy(t, userB, submittable[0]), true)
+	for _, manifest := range submittable {
+		for _, c := range []struct {
+			by           client.Client
+			named, wants string
+		}{{ann, "-", "ann"}, {ann, "boss", "ann"}, {ann, "", ""}, {account, "-", ""}, {account, "boss", ""}, {account, userA, userA}} {
+			o := submittedBy(t, c.named, manifest)
+			if c.named == "-" {
+				o.SetAnnotations(nil)
+			}
+			if err := c.by.Create(s.ctx, o, client.DryRunAll); err != nil || o.GetAnnotations()[v1alpha1.SubmittedByAnnotation] != c.wants {
+				t.Errorf("%s that names %q: got %v and %v, want %q", o.GetKind(), c.named, err, o.GetAnnotations(), c.wants)
+			}
+		}
+	}
+	for _, value := range []string{`"boss"`, "null"} {
+		patch := client.RawPatch(client.Merge.Type(), []byte(`{"metadata":{"annotations":{"muster.sh/submitted-by":`+value+`}}}`))
+		if err := ann.Patch(s.ctx, existing, patch); err != nil || existing.GetAnnotations()[v1alpha1.SubmittedByAnnotation] != "colleague" {
+			t.Errorf("changing the submitter to %s: got %v and %v", value, err, existing.GetAnnotations())
 		}
 	}
 }

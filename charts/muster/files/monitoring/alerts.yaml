@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: Applications of queue {{ $labels.queue }} are paused because earlier drivers got no executors.
           description: Check the log of the last driver. The driver may lack permission to create pods, or the namespace's ResourceQuota may be exhausted.
+      - alert: MusterQueueBudgetNearlyUsed
+        expr: max by (queue) (muster_scheduler_queue_budget_used_ratio) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Queue {{ $labels.queue }} has used {{ $value | humanizePercentage }} of its GPU hours for this month.
+          description: From 100%, other queues go first. Run "muster usage --by user" to see who used them, or raise muster.sh/gpu-hours-per-month.
       - alert: MusterQueueBelowGuarantee
         expr: muster_scheduler_queue_pending > 0 and muster_scheduler_queue_used < muster_scheduler_queue_guaranteed
         for: 30m

@@ -3616,6 +3616,7 @@ export interface components {
             borrowed?: {
                 [key: string]: string;
             };
+            budget?: components["schemas"]["QueueBudget"];
             capability?: {
                 [key: string]: string;
             };
@@ -3640,28 +3641,46 @@ export interface components {
             maxNonPreemptible?: {
                 [key: string]: string;
             };
+            maxPerUser?: {
+                [key: string]: string;
+            };
+            /** Format: int64 */
+            maxRunning?: number;
             name: string;
             nonPreemptible?: {
                 [key: string]: string;
             };
             notReclaimable?: boolean;
             parent?: string;
+            pastUsage?: {
+                [key: string]: string;
+            };
             pending?: {
                 [key: string]: string;
             };
             /** Format: int64 */
             priority?: number;
             problem?: string;
+            /** Format: int64 */
+            running?: number;
             /** Format: double */
             share: number;
             state: string;
+            usageHalfLife?: string;
             used?: {
                 [key: string]: string;
             };
+            userTurns?: boolean;
             /** Format: int64 */
             waiting: number;
             /** Format: int64 */
             weight: number;
+        };
+        QueueBudget: {
+            /** Format: double */
+            gpuHours: number;
+            /** Format: double */
+            used: number;
         };
         QueueList: {
             items: components["schemas"]["Queue"][] | null;

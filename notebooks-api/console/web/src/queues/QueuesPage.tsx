@@ -7,6 +7,7 @@ import { Segments } from '../ui/Segments'
 import { Terminal } from '../ui/Terminal'
 import { type Resource, resourcesIn, withUnit } from '../format/amounts'
 import { list } from '../format/text'
+import { Policies } from './Policies'
 import { QueueBar } from './QueueBar'
 import { type Claim, claimsOf } from './reclaim'
 import { type Row, keysOf, rowsOf } from './tree'
@@ -40,6 +41,7 @@ export default function QueuesPage() {
         </section>
       )}
       {resource && <Reclaim claims={claimsOf(rows)} resource={resource} />}
+      {resource && <Policies queues={rows.map((row) => row.queue)} resource={resource} />}
       <Terminal command="muster queues" />
     </>
   )

@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/cli/internal/output"
+)
+
+// policiesTable returns a table of the queues that have limits on jobs or users, a half-life or a budget. It can have no rows.
+func policiesTable(queues []branch, u unit) *output.Table {
+	t := &output.Table{Headings: []string{"QUEUE", "POLICIES"}}
+	for i := range queues {
+		q := &queues[i]
+		var parts []string
+		if q.MaxRunning > 0 {
+			parts = append(parts, fmt.Sprintf("runs %d of at most %s", q.Running, output.Count(int(q.MaxRunning), "job")))
+		}
+		if len(q.MaxPerUser) > 0 {
+			parts = append(parts, "each user may have "+listAmounts(q.MaxPerUser))
+		}
+		if q.UserTurns {
+			parts = append(parts, "users take turns")
+		}
+		if q.UsageHalfLife != "" {
+			past := strings.Replace(u.format(q.PastUsage), "-", "0", 1)
+			parts = append(parts, fmt.Sprintf("past usage %s %s (half-life %s)", past, u.heading, q.UsageHalfLife))
+		}
+		tone := output.ToneNormal
+		if b := q.Budget; b != nil {
+			parts = append(parts, fmt.Sprintf("%.2f of %g GPU hours used this month", b.Used, b.GPUHours))
+			if b.Used >= b.GPUHours {
+				parts, tone = append(parts, "goes last"), output.ToneWaiting
+			}
+		}
+		if len(parts) > 0 {
+			t.Rows = append(t.Rows, output.Row{Cells: []string{q.Name, strings.Join(parts, "; ")}, Tone: tone})
+		}
+	}
+	return t
+}
+
+func listAmounts(amounts explainv1.Amounts) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(amounts)) {
+		parts = append(parts, fmt.Sprintf("%s=%s", name, amounts[name]))
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,125 @@
+package core
+
+import (
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// user returns the name under which a gang counts toward the limits per user. All gangs of a namespace without a submitter have
+// the same name.
+func (g *group) user() string {
+	if g.submitter != "" {
+		return g.submitter
+	}
+	if g.decl.User != "" {
+		return g.decl.User
+	}
+	return g.decl.Owner.Namespace
+}
+
+// overCap returns the limit on running gangs or per user that keeps a waiting gang from starting now, or nil.
+func (g *group) overCap() *queue.Refusal {
+	if g.phase != Waiting || !g.queues.HasCaps() {
+		return nil
+	}
+	return g.overCapWith(g.queues.Request(g.decl.ID))
+}
+
+// overCapWith is like overCap, for a given request. A gang can use the room of booked gangs if it ends before their start.
+func (g *group) overCapWith(more resource.Vector) *queue.Refusal {
+	r := g.checkCaps(more)
+	if r == nil || r.Booked == 0 || g.preempts != nil {
+		return r
+	}
+	return g.queues.CheckCaps(g.queueEntry(), g.demandOf(more), g.knownEnd())
+}
+
+// mayWaitUnderCaps reports whether a gang is within the limits on running gangs and per user, whenever it starts. Only then may it
+// get a hold or preempt.
+func (g *group) mayWaitUnderCaps() bool {
+	return g.phase != Waiting || !g.queues.HasCaps() || g.checkCaps(g.queues.Request(g.decl.ID)) == nil
+}
+
+// checkCaps returns the limit on running gangs or per user that a gang would exceed with additional resources, or nil.
+func (g *group) checkCaps(more resource.Vector) *queue.Refusal {
+	if !g.queues.HasCaps() {
+		return nil
+	}
+	return g.queues.CheckCaps(g.queueEntry(), g.demandOf(more), time.Time{})
+}
+
+// lendCaps lets the booked gangs keep their holds while a gang that is about to start uses their room under a limit.
+func lendCaps(m *Machine, g *group) {
+	if g.mayWaitUnderCaps() {
+		return
+	}
+	end := g.knownEnd()
+	for e, start := range waitersOf(m).Booked {
+		if booked := m.groups[e.Gang]; !start.Before(end) {
+			booked.lentCapsUntil = latest(booked.lentCapsUntil, end)
+		}
+	}
+}
+
+// checkLimits returns any limit of the queues that a running gang would exceed with additional resources, or nil.
+func (g *group) checkLimits(more resource.Vector) *queue.Refusal {
+	if r := g.checkCaps(more); r != nil {
+		return r
+	}
+	return g.queues.CheckLimits(g.queueName(), queue.Demand{All: more})
+}
+
+// demandOf returns a gang's demand for some resources.
+func (g *group) demandOf(more resource.Vector) queue.Demand {
+	d := queue.Demand{All: more, User: g.user()}
+	if g.phase != Started {
+		d.Gangs = 1
+	}
+	return d
+}
+
+// exceedsCapAlone reports whether a waiting gang needs more than one user may have.
+func (g *group) exceedsCapAlone() bool {
+	r := g.overCap()
+	return r != nil && r.Never
+}
+
+func capVerdict(r *queue.Refusal, queueName string) gang.Verdict {
+	return gang.Verdict{Code: quotaCode(r), Queue: queueName, Words: r.Words()}
+}
+
+// skipsForCap reports whether a cap keeps a gang from starting. If the cap applies to all gangs of the queue, it ends the queue's turn.
+func (p *pass) skipsForCap(g *group) bool {
+	m, r := p.m, g.overCap()
+	if (r != nil) != (g.since.code == gang.AtLimit) {
+		m.reviewed[g.decl.ID] = true
+	}
+	if r != nil && r.Part == queue.Running && r.Used >= r.Limit && g.since.code == gang.AtLimit {
+		m.turn.End(g.queueName())
+	}
+	return r != nil
+}
+
+func waitersOf(m *Machine) queue.Waiters {
+	return queue.Waiters{
+		Booked: func(yield func(queue.Entry, time.Time) bool) {
+			for _, h := range m.holds.All() {
+				var start time.Time
+				if h.Found && h.Known {
+					start = h.At
+				}
+				// A preemptor is already charged.
+				if g := m.groups[h.Gang]; g != nil && g.phase == Waiting && g.preempts == nil && !yield(h.Entry, start) {
+					return
+				}
+			}
+		},
+		Blocks: func(id gang.ID) bool {
+			g := m.groups[id]
+			return g.preempts == nil && !g.isBarred() && !g.isNonBlocking()
+		},
+	}
+}

@@ -1,0 +1,183 @@
+package queue
+
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/gang"
+)
+
+// The caps of a queue are MaxRunning and MaxPerUser. Unlike quota, a cap justifies no eviction, and a gang that exceeds one holds nothing
+// and blocks no gang of another user. Two rules keep such a gang from starving: a booked gang counts toward the caps as if it ran,
+// except for gangs that end before its start, and a user's later gangs take none of a resource for which the user's first gang
+// has no room.
+
+// Waiters tells the tree about the waiting gangs.
+type Waiters struct {
+	// Booked yields the waiting gangs that have a hold, with their start if that is known.
+	Booked iter.Seq2[Entry, time.Time]
+	// Blocks reports whether a waiting gang would start sooner if later gangs left it room.
+	Blocks func(gang.ID) bool
+}
+
+// SetWaiters sets the Waiters.
+func (t *Tree) SetWaiters(w Waiters) { t.waiters = w }
+
+// HasCaps reports whether any queue has a cap.
+func (t *Tree) HasCaps() bool { return t.hasCaps }
+
+// CheckCaps returns the cap that a gang would exceed with an additional demand, or nil. The demand replaces the capacity that is
+// promised to the gang. end is the time by which the gang would have ended, or zero.
+func (t *Tree) CheckCaps(e Entry, more Demand, end time.Time) *Refusal {
+	n := t.nodes[e.Queue]
+	if !t.hasCaps || n == nil {
+		return nil
+	}
+	t.update()
+	if r := n.exceedsCapAlone(more.All); r != nil {
+		return r
+	}
+	c := capRequest{Entry: e, more: more, end: end}
+	if len(t.promises) > 0 && t.promises[promised+e.Gang] {
+		c.own = t.accounts[promised+e.Gang].charge
+		return t.exceedsCap(n, &c)
+	}
+	if r := t.exceedsCap(n, &c); r != nil {
+		return r
+	}
+	return t.followsFirst(n, e, more.All)
+}
+
+// exceedsCapAlone returns the refusal of a request that exceeds a cap whatever else runs.
+func (n *node) exceedsCapAlone(more resource.Vector) *Refusal {
+	for at := n; at != nil; at = at.parent {
+		for _, limit := range at.MaxPerUser {
+			if asked := more.Get(limit.Name); asked > limit.Value {
+				return &Refusal{Queue: at.Name, Part: OfUser, Resource: limit.Name, Asked: asked, Limit: limit.Value, Never: true}
+			}
+		}
+	}
+	return nil
+}
+
+// capRequest is a gang's request for more, apart from the charge in own.
+type capRequest struct {
+	Entry
+	more, own Demand
+	end       time.Time
+}
+
+// exceedsCap compares the caps with the sum of the usage, the booked gangs and a request.
+func (t *Tree) exceedsCap(n *node, e *capRequest) *Refusal {
+	more, own := &e.more, &e.own
+	for at := n; at != nil; at = at.parent {
+		if at.MaxRunning > 0 && more.Gangs > 0 {
+			used := at.used.Gangs - own.Gangs
+			booked := t.sumBooked(at, e, used < at.MaxRunning, func(Entry) int64 { return 1 })
+			if used+booked >= at.MaxRunning {
+				return &Refusal{Queue: at.Name, Part: Running, Asked: 1, Used: used, Booked: booked, Limit: at.MaxRunning}
+			}
+		}
+		for _, limit := range at.MaxPerUser {
+			asked, used := more.All.Get(limit.Name), -own.All.Get(limit.Name)
+			if u := at.users.byUser[e.User]; u != nil {
+				used += u.used.Get(limit.Name)
+			}
+			booked := t.sumBooked(at, e, asked > 0 && used+asked <= limit.Value, func(other Entry) int64 {
+				if other.User != e.User {
+					return 0
+				}
+				return t.requests[other.Gang].Get(limit.Name)
+			})
+			if asked > 0 && used+booked+asked > limit.Value {
+				return &Refusal{Queue: at.Name, Part: OfUser, Resource: limit.Name, Asked: asked, Used: used, Booked: booked, Limit: limit.Value}
+			}
+		}
+	}
+	return nil
+}
+
+// sumBooked adds up an amount of the other booked gangs below a queue, except for lower priorities. It returns 0 unless that matters.
+func (t *Tree) sumBooked(under *node, e *capRequest, matters bool, amountOf func(Entry) int64) (sum int64) {
+	if !matters || t.waiters.Booked == nil {
+		return 0
+	}
+	for other, start := range t.waiters.Booked {
+		yields := other.Gang == e.Gang || other.Queue == e.Queue && other.Priority < e.Priority
+		startsLater := !e.end.IsZero() && !start.Before(e.end)
+		if amount := amountOf(other); amount > 0 && !yields && !startsLater && t.IsIn(other.Queue, under.Name) {
+			sum += amount
+		}
+	}
+	return sum
+}
+
+// followsFirst refuses a resource for which an earlier gang of the user has no room, unless the gang is booked.
+func (t *Tree) followsFirst(n *node, e Entry, more resource.Vector) *Refusal {
+	const maxExamined = 8
+	u := n.users.byUser[e.User]
+	if u == nil || t.waiters.Blocks == nil {
+		return nil
+	}
+	e.Turn = 0
+	for _, first := range u.waiting.entries[:min(u.waiting.Len(), maxExamined)] {
+		if !first.Before(e) {
+			break
+		}
+		if !t.waiters.Blocks(first.Gang) {
+			continue
+		}
+		r := t.exceedsCap(n, &capRequest{Entry: first, more: Demand{All: t.requests[first.Gang]}})
+		if r == nil || more.Get(r.Resource) <= 0 {
+			break
+		}
+		for booked := range t.waiters.Booked {
+			if booked.Gang == e.Gang {
+				return nil
+			}
+		}
+		r.Behind, r.Asked = true, more.Get(r.Resource)
+		return r
+	}
+	return nil
+}
+
+// OfCap reports whether the refusal comes from a cap.
+func (r *Refusal) OfCap() bool { return r.Part == Running || r.Part == OfUser }
+
+// capWords explains a refusal by a cap.
+func (r *Refusal) capWords() gang.Words {
+	fix := "To start sooner, ask an administrator to raise " + r.field() + "."
+	if r.Part == Running {
+		w := gang.Words{
+			Summary:  fmt.Sprintf("waiting for a limit: queue %s runs at most %s at once", r.Queue, gang.Plural(int(r.Limit), "job", "jobs")),
+			Evidence: []string{gang.Plural(int(r.Used), "job is running.", "jobs are running.")},
+			Fix:      "The job can start when another has ended. " + fix,
+		}
+		if r.Booked > 0 {
+			w.Evidence = append(w.Evidence, gang.Plural(int(r.Booked), "job is booked to start next.", "jobs are booked to start next."))
+		}
+		return w
+	}
+	asked, limit := resource.Describe(r.Resource, r.Asked), resource.Describe(r.Resource, r.Limit)
+	if r.Never {
+		return gang.Words{
+			Summary: fmt.Sprintf("can't start: it needs %s, and each user of queue %s may have at most %s", asked, r.Queue, limit),
+			Fix:     "Request less, or ask an administrator to raise " + r.field() + ".",
+		}
+	}
+	w := gang.Words{
+		Summary:  fmt.Sprintf("waiting for a limit: each user of queue %s may have at most %s", r.Queue, limit),
+		Evidence: []string{fmt.Sprintf("The job needs %s, and its user has %s.", asked, resource.Describe(r.Resource, r.Used))},
+		Fix:      "The job can start when other jobs of its user have ended. " + fix,
+	}
+	if r.Booked > 0 {
+		w.Evidence = append(w.Evidence, "The user's booked jobs need "+resource.Describe(r.Resource, r.Booked)+".")
+	}
+	if r.Behind {
+		w.Evidence = append(w.Evidence, "An earlier job of the user waits for the rest.")
+	}
+	return w
+}

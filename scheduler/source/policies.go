@@ -1,0 +1,85 @@
+package source
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// readPolicies reads the annotations of a Queue that share it over time. It ignores an invalid value, and returns a note for it.
+func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string) {
+	for _, setting := range []struct {
+		key, advice string
+		read        func(text string) error
+	}{
+		{v1alpha1.QueueMaxRunningAnnotation, "use a whole number from 1, such as 20", func(text string) error {
+			n, err := strconv.ParseInt(text, 10, 32)
+			return setIfPositive(&s.MaxRunning, n, err)
+		}},
+		{v1alpha1.QueueMaxPerUserAnnotation, "use resources without a flavor, each once, such as cpu=64, nvidia.com/gpu=8", func(string) error {
+			return readMaxPerUser(annotations, s)
+		}},
+		{v1alpha1.QueueUserTurnsAnnotation, "use true or false", func(text string) error {
+			on, err := strconv.ParseBool(text)
+			if err == nil {
+				s.UserTurns = &on
+			}
+			return err
+		}},
+		{v1alpha1.QueueUsageHalfLifeAnnotation, "use a duration such as 7d or 12h", func(text string) error {
+			d, err := timespan.Parse(text)
+			return setIfPositive(&s.UsageHalfLife, d, err)
+		}},
+		{v1alpha1.QueueBudgetAnnotation, "use a positive number of hours without a unit, such as 5000", func(text string) error {
+			hours, err := strconv.ParseFloat(text, 64)
+			return setIfPositive(&s.Budget, hours, err)
+		}},
+	} {
+		if text, isSet := annotations[setting.key]; isSet && setting.read(strings.TrimSpace(text)) != nil {
+			notes = append(notes, fmt.Sprintf("annotation %s=%.64q is ignored: %s", setting.key, text, setting.advice))
+		}
+	}
+	return notes
+}
+
+var errInvalidPolicy = errors.New("invalid value")
+
+func setIfPositive[T ~int64 | ~float64](into *T, value T, err error) error {
+	if isValid := err == nil && value > 0 && !math.IsInf(float64(value), 0); !isValid {
+		return errInvalidPolicy
+	}
+	*into = value
+	return nil
+}
+
+// readMaxPerUser refuses flavors, because the limit is checked before a gang's flavor is chosen.
+func readMaxPerUser(annotations map[string]string, s *queue.Spec) error {
+	limits, err := amountsIn(annotations, v1alpha1.QueueMaxPerUserAnnotation)
+	for _, limit := range limits {
+		if resource.HasFlavor(limit.Name) {
+			return errInvalidPolicy
+		}
+	}
+	s.MaxPerUser = limits
+	return err
+}
+
+// concernsUsers reports whether a queue needs to know the users of gangs.
+func concernsUsers(s *queue.Spec) bool {
+	return len(s.MaxPerUser) > 0 || s.UserTurns != nil && *s.UserTurns
+}
+
+// userNotes warns that a queue cannot tell its users apart.
+func (c *collector) userNotes(s *queue.Spec) []string {
+	if c.identifiesUsers || !concernsUsers(s) {
+		return nil
+	}
+	return []string{"each namespace counts as one user, because the scheduler lacks the setting queues.identifyUsers"}
+}
