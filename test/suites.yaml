@@ -109,6 +109,7 @@ suites:
         - TestANonPreemptibleGangDoesNotGiveWay
         - TestASingleServiceIsChargedToItsQueue
         - TestKueuePodGroupsAreGangsWithinQuota
+        - TestLimitsPerUserAndABudget
         - TestReclaimEvictsOnceDespiteSchedulerRestarts
       test/scheduler/restarts: [TestGPUJobsRunAgainAfterTheirNodeReboots]
 

@@ -303,7 +303,7 @@ const (
 	// Deprecated: This annotation is internal to Muster and may be removed.
 	ConnectGenerationAnnotation = "muster.sh/connect-generation"
 
-	// SubmittedByAnnotation is the Kubernetes user name of the user who submitted the job through the HTTP API.
+	// SubmittedByAnnotation is the Kubernetes user name of the user who submitted the job. The HTTP API or admission sets it.
 	//
 	// Set by Muster on: any job.
 	SubmittedByAnnotation = "muster.sh/submitted-by"

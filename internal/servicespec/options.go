@@ -69,7 +69,8 @@ func (o *Options) Warnings() (notes []string) {
 	}
 	if !slices.IsSorted(o.Steps) {
 		sorted := Steps(&v1alpha1.MicroserviceRollout{Steps: o.Steps}, true)
-		notes = append(notes, fmt.Sprintf("steps: a canary's share only grows, so the steps are %v", sorted))
+		notes = append(notes, fmt.Sprintf("steps: a canary's share only grows, so the steps are %s",
+			strings.ReplaceAll(strings.Trim(fmt.Sprint(sorted), "[]"), " ", ",")))
 	}
 	return notes
 }

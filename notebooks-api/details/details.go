@@ -21,7 +21,7 @@ type WorkloadDetails struct {
 	Kind      string `json:"kind" example:"Job"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	User      string `json:"user,omitempty" doc:"The user who created the workload through this API."`
+	User      string `json:"user,omitempty" doc:"The user who created the workload, if that is recorded."`
 	Queue     string `json:"queue,omitempty" doc:"The queue that the workload is charged to."`
 
 	Created  time.Time `json:"created,omitzero"`

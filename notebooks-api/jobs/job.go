@@ -27,7 +27,7 @@ type Job struct {
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	Queue     string    `json:"queue,omitempty" doc:"The queue that the job specifies. See also effectiveQueue."`
-	User      string    `json:"user,omitempty" doc:"The user who submitted the job through this API. A run has its schedule's user. Omitted for jobs that were created with kubectl."`
+	User      string    `json:"user,omitempty" doc:"The user who submitted the job, if that is recorded. A run has its schedule's user."`
 	State     State     `json:"state"`
 	Reason    Reason    `json:"reason,omitempty"`
 	Message   string    `json:"message,omitempty" doc:"A human-readable explanation of the job's state."`

@@ -21,7 +21,7 @@ type Filter struct {
 	Search    string   `query:"search" maxLength:"320" doc:"Return only jobs whose NAMESPACE/NAME contains this text, ignoring case."`
 	Schedule  string   `query:"schedule" maxLength:"253" doc:"Return only the runs of the schedule with this name or ID. If the server has a database, deleted runs are included."`
 	Queue     string   `query:"queue" doc:"Return only jobs that are charged to this queue."`
-	User      string   `query:"user" doc:"Return only jobs that this user submitted through this API."`
+	User      string   `query:"user" doc:"Return only jobs that this user submitted."`
 	Kind      string   `query:"kind" doc:"Return only jobs of this kind, such as SparkApplication."`
 	State     []State  `query:"state" doc:"Return only jobs in one of these comma-separated states."`
 	Reason    []Reason `query:"reason" maxItems:"32" doc:"Return only jobs with one of these comma-separated reasons."`

@@ -30,7 +30,7 @@ func (a *API) registerScripts(api huma.API) {
 	submit := operation("submit-script", http.MethodPost, "/v1/scripts", "Submit a job that runs a command in an image", 403, 404, 409)
 	submit.DefaultStatus = http.StatusCreated
 	huma.Register(api, submit, a.submitScript)
-	build := operation("build-script", http.MethodPost, "/v1/scripts:build", "Get the manifest of a script without submitting it")
+	build := operation("build-script", http.MethodPost, "/v1/scripts:build", "Get the manifest of a script without submitting it", 409)
 	huma.Register(api, build, func(ctx context.Context, r *BuildRequest) (*BuildResponse, error) {
 		server.SkipAudit(ctx)
 		built, err := a.buildScript(&r.Body)

@@ -38,7 +38,7 @@ type Request struct {
 	Until     string `query:"until" maxLength:"40" example:"2030-01-31" doc:"The end of the report: a date, which is included in full, or a timestamp. Defaults to now."`
 	Namespace string `query:"namespace" doc:"Count only pods in this namespace. Defaults to all namespaces in which you may list pods."`
 	Queue     string `query:"queue" doc:"Count only pods that are charged to this queue."`
-	User      string `query:"user" doc:"Count only pods of jobs that this user submitted through this API."`
+	User      string `query:"user" doc:"Count only pods of jobs that this user submitted."`
 	Flavor    string `query:"flavor" doc:"Count only pods on nodes of this flavor. A report that is filtered or grouped by flavor has no idle or deserved hours."`
 	Format    string `query:"format" enum:"json,csv,excel" default:"json" doc:"csv is plain CSV for programs. excel is CSV for Excel: it has a byte order mark, and keeps names such as 00123 as text."`
 }
@@ -53,7 +53,7 @@ type Report struct {
 
 // Item is the usage of one namespace, queue, user or flavor in one period.
 type Item struct {
-	Name           string    `json:"name" doc:"The name of the namespace, queue, user or flavor. It is empty for pods that are charged to no queue, that were not submitted through this API, or whose node had no flavor."`
+	Name           string    `json:"name" doc:"The name of the namespace, queue, user or flavor. It is empty for pods that are charged to no queue, whose user is not recorded, or whose node had no flavor."`
 	Since          time.Time `json:"since"`
 	Until          time.Time `json:"until"`
 	Pods           int64     `json:"pods" doc:"The number of pods that held resources on a node."`

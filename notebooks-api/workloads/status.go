@@ -21,7 +21,7 @@ type Workload struct {
 	UID       string    `json:"uid" doc:"The UID of the Kubernetes object."`
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
-	User      string    `json:"user,omitempty" doc:"The user who created the workload through this API."`
+	User      string    `json:"user,omitempty" doc:"The user who created the workload, if that is recorded."`
 	Created   time.Time `json:"created,omitzero"`
 
 	State          jobs.State          `json:"state"`

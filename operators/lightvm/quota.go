@@ -84,6 +84,7 @@ func (q *Quota) check(ctx context.Context, pod *corev1.Pod, growth corev1.Resour
 	switch gang, err := q.Scheduler.Gang(ctx, pod.Namespace, kind.Name, pod.Labels[kind.Label]); {
 	case err == nil:
 		request.Queue = gang.Queue // The pod's label may have changed since the pod was admitted.
+		request.AddsTo = &explainv1.Named{Kind: gang.Kind, Name: gang.Name}
 	case !errors.As(err, &problem) || problem.Status != http.StatusNotFound:
 		return nil, nil, err
 	}

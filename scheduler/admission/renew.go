@@ -66,7 +66,16 @@ func (t *Table) forecast(h *Hold, earlier Holds, why string) (binding Holds) {
 // RenewQuota renews the holds on the limits that apply to a gang. These forecasts are made on demand, because in most queues
 // that are at their limit no later gang has quota either.
 func (t *Table) RenewQuota(r *Rank) {
-	for _, h := range t.holds.Where(func(h *Hold) bool { return h.Class.IsQuota() && h.Gang != r.Gang && t.countsToward(r, h.Class) }) {
+	t.renewQuota(func(h *Hold) bool { return h.Class.IsQuota() && h.Gang != r.Gang && t.countsToward(r, h.Class) })
+}
+
+// RenewQuotaUnder is like RenewQuota, for the holds of the gangs in a queue and its descendants.
+func (t *Table) RenewQuotaUnder(queue string) {
+	t.renewQuota(func(h *Hold) bool { return h.Class.IsQuota() && t.cluster.Queues.IsIn(h.Queue, queue) })
+}
+
+func (t *Table) renewQuota(selects func(*Hold) bool) {
+	for _, h := range t.holds.Where(selects) {
 		now := t.cluster.Now()
 		if why := h.WhyStale(now); why != "" && t.byOwner[h.Gang] == h && (!h.FoundAt.Equal(now) || h.FoundIn != h.book.Changes()) {
 			t.Renew(h, why)

@@ -71,6 +71,7 @@ func (c *crowd) add(queue string) gang.ID {
 func (c *crowd) submit(queue string, size, each int) gang.ID {
 	name, g := fmt.Sprintf("g%d", c.made), crowdGang{queue: queue}
 	c.made++
+	c.user = fmt.Sprint(queue, " ", c.made/len(c.queues)%10)
 	for k := range size {
 		g.pods = append(g.pods, gang.PodID(fmt.Sprintf("%s-%d", name, k)))
 	}
@@ -127,6 +128,16 @@ func flatQueues(n int) []queue.Spec {
 	return out
 }
 
+// withPolicies turns all policies on. Each queue has ten users.
+func withPolicies(queues []queue.Spec) []queue.Spec {
+	for i := range queues {
+		q := &queues[i]
+		q.MaxRunning, q.MaxPerUser, q.UserTurns = 6, queue.LimitsOf(map[string]int64{gpus: 32}), new(true)
+		q.UsageHalfLife, q.Budget = 7*24*time.Hour, 1000
+	}
+	return queues
+}
+
 // deepQueues returns three levels of queues: departments, teams and the teams' queues.
 func deepQueues(departments, teams, each int) []queue.Spec {
 	var out []queue.Spec
@@ -156,6 +167,7 @@ func BenchmarkAdmission(tb *testing.B) {
 	}{
 		{"flat/room", flatQueues(200), 20, false}, {"flat/quota", flatQueues(200), 16, true},
 		{"deep/room", deepQueues(8, 5, 5), 20, false}, {"deep/quota", deepQueues(8, 5, 5), 16, true},
+		{"flat/room/policies", withPolicies(flatQueues(200)), 20, false}, {"flat/quota/policies", withPolicies(flatQueues(200)), 16, true},
 	} {
 		tb.Run(c.name, func(tb *testing.B) {
 			crowd := newCrowd(10_000, c.queues, c.each, c.quota)

@@ -27,6 +27,8 @@ type bench struct {
 	steps   int
 	// slowest is the duration of the longest step.
 	slowest time.Duration
+	// user is the submitter of the next gangs.
+	user string
 }
 
 func newBench(nodes int) *bench {

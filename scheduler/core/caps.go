@@ -31,7 +31,7 @@ func (g *group) overCap() *queue.Refusal {
 // overCapWith is like overCap, for a given request. A gang can use the room of booked gangs if it ends before their start.
 func (g *group) overCapWith(more resource.Vector) *queue.Refusal {
 	r := g.checkCaps(more)
-	if r == nil || r.Booked == 0 || g.preempts != nil {
+	if r == nil || r.Booked == 0 || g.preempts != nil || g.expectedRuntime() == 0 {
 		return r
 	}
 	return g.queues.CheckCaps(g.queueEntry(), g.demandOf(more), g.knownEnd())
@@ -57,8 +57,8 @@ func lendCaps(m *Machine, g *group) {
 		return
 	}
 	end := g.knownEnd()
-	for e, start := range waitersOf(m).Booked {
-		if booked := m.groups[e.Gang]; !start.Before(end) {
+	for _, h := range m.holds.All() {
+		if booked := m.groups[h.Gang]; booked != nil && h.Known && !h.At.Before(end) {
 			booked.lentCapsUntil = latest(booked.lentCapsUntil, end)
 		}
 	}
@@ -75,7 +75,7 @@ func (g *group) checkLimits(more resource.Vector) *queue.Refusal {
 // demandOf returns a gang's demand for some resources.
 func (g *group) demandOf(more resource.Vector) queue.Demand {
 	d := queue.Demand{All: more, User: g.user()}
-	if g.phase != Started {
+	if g.phase != Started && g.decl.AddsTo == "" {
 		d.Gangs = 1
 	}
 	return d
@@ -94,28 +94,57 @@ func capVerdict(r *queue.Refusal, queueName string) gang.Verdict {
 // skipsForCap reports whether a cap keeps a gang from starting. If the cap applies to all gangs of the queue, it ends the queue's turn.
 func (p *pass) skipsForCap(g *group) bool {
 	m, r := p.m, g.overCap()
+	if g.mightUseBookedRoom(r) {
+		m.holds.RenewQuotaUnder(r.Queue)
+		r = g.overCap()
+	}
 	if (r != nil) != (g.since.code == gang.AtLimit) {
 		m.reviewed[g.decl.ID] = true
 	}
-	if r != nil && r.Part == queue.Running && r.Used >= r.Limit && g.since.code == gang.AtLimit {
+	if isFull := r != nil && r.Part == queue.Running && r.Used >= r.Limit; isFull && g.since.code == gang.AtLimit {
 		m.turn.End(g.queueName())
 	}
 	return r != nil
 }
 
+// mightUseBookedRoom reports whether a refusal by a cap might end once the starts of the booked gangs are known. Those of gangs that
+// wait for quota are computed on demand.
+func (g *group) mightUseBookedRoom(r *queue.Refusal) bool {
+	return r != nil && r.Booked > 0 && g.expectedRuntime() > 0 && !g.queues.Exceeds(g.queueName(), g.queues.Request(g.decl.ID))
+}
+
+// predictCaps is like overCapWith, for a hypothetical gang. It changes no hold.
+func predictCaps(m *Machine, g *group, more resource.Vector) *queue.Refusal {
+	r := g.overCapWith(more)
+	if !g.mightUseBookedRoom(r) {
+		return r
+	}
+	holds := m.holds
+	defer func() { m.holds = holds }()
+	m.holds = holds.Clone()
+	m.holds.RenewQuotaUnder(r.Queue)
+	return g.overCapWith(more)
+}
+
 func waitersOf(m *Machine) queue.Waiters {
 	return queue.Waiters{
-		Booked: func(yield func(queue.Entry, time.Time) bool) {
+		Holders: func(yield func(queue.Entry) bool) {
 			for _, h := range m.holds.All() {
-				var start time.Time
-				if h.Found && h.Known {
-					start = h.At
-				}
-				// A preemptor is already charged.
-				if g := m.groups[h.Gang]; g != nil && g.phase == Waiting && g.preempts == nil && !yield(h.Entry, start) {
+				if !yield(h.Entry) {
 					return
 				}
 			}
+		},
+		Version: func() uint64 { return m.holds.Version() },
+		Booked: func(id gang.ID) (e queue.Entry, start time.Time, ok bool) {
+			h, g := m.holds.Of(id), m.groups[id]
+			if h == nil || g == nil || g.phase != Waiting || g.preempts != nil {
+				return e, start, false
+			}
+			if h.Found && h.Known {
+				start = h.At
+			}
+			return h.Entry, start, true
 		},
 		Blocks: func(id gang.ID) bool {
 			g := m.groups[id]

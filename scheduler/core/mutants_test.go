@@ -189,7 +189,7 @@ var mutantsOfReclaim = []mutant{
 // mutantsOfShares are bugs in fair shares and growth. The reference shares expose them.
 var mutantsOfShares = []mutant{
 	{"idle queues keep their weight", "../queue/fair.go",
-		"n.demand = n.demand.Max(n.guarantee())", "n.demand = n.demand.Max(n.entitled)"},
+		"n.withinBudget(n.demand).Max(n.guarantee())", "n.withinBudget(n.demand).Max(n.entitled)"},
 	{"cordoned and tainted nodes count as capacity", "queues.go",
 		"		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))\n", ""},
 	{"members above a minimum add no demand", "shares.go",
@@ -427,7 +427,7 @@ var (
 	mutantOfHeirs = mutant{"a gang that raised its minimum is evicted by the next leader", "recover.go",
 		"if m.resuming {", "if false {"}
 	mutantOfPromises = mutant{"quota is promised to two gangs", "../queue/promise.go",
-		"	t.Charge(promised+to, queue, d)\n", ""}
+		"	t.charge(promised+to, queue, d)\n", ""}
 )
 
 // mutantOfPreferences needs node choices that leave no capacity for other members, so it has a dedicated test.

@@ -173,7 +173,14 @@ func TestLimitsAreExplained(t *testing.T) {
 	if share := c.Machine.QueueRecords()[1].FairShare.Get(gpu); share != 4 {
 		t.Errorf("a user at the limit has raised the fair share to %d", share)
 	}
-	submit("bob", 1)
+	running := submit("bob", 1)
+	for gpus, want := range map[int64]gang.Code{3: gang.Reserved, 4: gang.AtLimit} {
+		growth := gang.Gang{ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: "team", Created: c.Now, AddsTo: running.id()}
+		growth.Roles = []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, gpus)}}
+		if got := c.Machine.WhatIf(growth, 0).Verdict; got.Code != want {
+			t.Errorf("a running job grows by %d GPUs: got %s", gpus, got)
+		}
+	}
 	c.wantMessage(submit("eve", 1), "runs at most 2 jobs at once")
 	c.want(1, 0, 0, 0, 1, 0)
 	c.run(time.Hour)

@@ -60,7 +60,7 @@ func (b *bench) gpuGroup(name, queue string, size, each int) gang.ID {
 	s := gangtest.Shape(1, 4)
 	s.Request = s.Request.With(gpus, int64(each))
 	g := gangtest.Group(name, size)
-	g.Created, g.Queue = b.now, queue
+	g.Created, g.Queue, g.User = b.now, queue, b.user
 	b.send(core.GangSet{Gang: g})
 	for k := range size {
 		b.create(g.ID, "", fmt.Sprintf("%s-%d", name, k), s)

@@ -34,8 +34,8 @@ func (m *Machine) resume(g *group) {
 	m.queues.Remove(g.decl.ID)
 	m.admitBound(g)
 	m.endClaim(g)
-	g.launched, g.needsQuota = g.firstBoundAt(), !m.resuming
 	g.interrupted = m.resuming && !slices.Contains(m.earlierRaising, g.decl.ID)
+	g.launched, g.needsQuota = g.firstBoundAt(), !g.interrupted
 	m.openReserve(g, g.launched)
 	m.restoreBackfilled(g)
 	if g.found != nil {

@@ -45,6 +45,9 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	g := newGroup(decl.ID, m.environment)
 	g.decl, g.declared, g.phase = decl, true, Waiting
 	g.decl.Priority = &priority
+	if running := m.groups[decl.AddsTo]; running != nil {
+		g.submitter = running.user()
+	}
 	p := m.predictWithout(g, maxLine)
 	p.RequestsNodes = p.Verdict.Code == gang.TooBig && m.opts.AskAfter > 0
 	return p
@@ -163,7 +166,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	m.supposePools(g)
 	n := g.need()
 	demand := queue.Demand{All: g.quotaWithReserve(n)}
-	if r := g.overCapWith(demand.All); r != nil {
+	if r := predictCaps(m, g, demand.All); r != nil {
 		f.Verdict = capVerdict(r, f.Queue)
 		return f
 	}

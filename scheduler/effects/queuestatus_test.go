@@ -92,6 +92,19 @@ func TestQueueStatusShowsUsage(t *testing.T) {
 	}
 }
 
+func TestEachThresholdOfABudgetIsReportedOnce(t *testing.T) {
+	b := newBench(t, newQueueObject(volcano.QueueStateOpen))
+	for _, spent := range []float64{79, 80, 90, 100, 120, 0} {
+		newQueueStatuses(&b.cfg).round(t.Context(), record(func(r *core.QueueRecord) { r.Budget, r.Spent = 100, spent })) // as a new leader
+	}
+	if got := b.notes(); strings.Count(got, "Warning BudgetNearlyUsed") != 1 || strings.Count(got, "Warning BudgetUsedUp") != 1 {
+		t.Errorf("got the events\n%s", got)
+	}
+	if newQueueStatuses(&b.cfg).round(t.Context(), record(nil)); len(b.queueStatus().Conditions) != 1 {
+		t.Errorf("without a budget, the conditions are %v", b.queueStatus().Conditions)
+	}
+}
+
 func TestTheStateOfAQueue(t *testing.T) {
 	for name, c := range map[string]struct {
 		before volcano.QueueState

@@ -61,6 +61,13 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 	if a.UserOf != nil {
 		g.User = a.UserOf(r)
 	}
+	if q.AddsTo != nil {
+		running, err := a.find(r, q.Namespace, *q.AddsTo)
+		if err != nil {
+			return nil, err
+		}
+		g.AddsTo = running.Gang
+	}
 	predict := func(m *core.Machine) (core.Prediction, bool) { return m.WhatIf(g, priority), true }
 	if q.InPlaceOf != nil {
 		old, err := a.find(r, q.Namespace, *q.InPlaceOf)

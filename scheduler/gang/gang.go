@@ -47,8 +47,10 @@ type Gang struct {
 	Owner Object `json:"owner"`
 	// Queue is the name of the queue whose quota the gang uses.
 	Queue string `json:"queue,omitempty"`
-	// User identifies the person who submits a hypothetical gang. An existing gang gets its user from its members.
+	// User identifies the submitter of a gang whose members name none, such as a hypothetical gang.
 	User string `json:"user,omitempty"`
+	// AddsTo is the running gang whose growth a hypothetical gang stands for.
+	AddsTo ID `json:"addsTo,omitempty"`
 	// Created is the creation time of the gang's owner. Gangs are served in the order of this time, so a restart of the
 	// scheduler does not change their order.
 	Created time.Time `json:"created"`

@@ -16,8 +16,11 @@ import (
 
 // Waiters tells the tree about the waiting gangs.
 type Waiters struct {
-	// Booked yields the waiting gangs that have a hold, with their start if that is known.
-	Booked iter.Seq2[Entry, time.Time]
+	// Holders yields the gangs that have a hold, and Version changes with them.
+	Holders iter.Seq[Entry]
+	Version func() uint64
+	// Booked returns a holder that waits to start and is not charged yet, with its start if that is known.
+	Booked func(gang.ID) (e Entry, start time.Time, ok bool)
 	// Blocks reports whether a waiting gang would start sooner if later gangs left it room.
 	Blocks func(gang.ID) bool
 }
@@ -104,14 +107,30 @@ func (t *Tree) sumBooked(under *node, e *capRequest, matters bool, amountOf func
 	if !matters || t.waiters.Booked == nil {
 		return 0
 	}
-	for other, start := range t.waiters.Booked {
-		yields := other.Gang == e.Gang || other.Queue == e.Queue && other.Priority < e.Priority
+	for _, id := range t.holdersUnder(under) {
+		other, start, isBooked := t.waiters.Booked(id)
+		yields := !isBooked || other.Gang == e.Gang || other.Queue == e.Queue && other.Priority < e.Priority
 		startsLater := !e.end.IsZero() && !start.Before(e.end)
-		if amount := amountOf(other); amount > 0 && !yields && !startsLater && t.IsIn(other.Queue, under.Name) {
+		if amount := amountOf(other); amount > 0 && !yields && !startsLater {
 			sum += amount
 		}
 	}
 	return sum
+}
+
+// holdersUnder returns the gangs that have a hold in a queue or its descendants.
+func (t *Tree) holdersUnder(n *node) []gang.ID {
+	if now := [2]uint64{t.waiters.Version(), t.built}; t.holders == nil || t.holdersIn != now {
+		t.holders, t.holdersIn = map[*node][]gang.ID{}, now
+		for e := range t.waiters.Holders {
+			for at := t.nodes[e.Queue]; at != nil; at = at.parent {
+				if at.MaxRunning > 0 || len(at.MaxPerUser) > 0 {
+					t.holders[at] = append(t.holders[at], e.Gang)
+				}
+			}
+		}
+	}
+	return t.holders[n]
 }
 
 // followsFirst refuses a resource for which an earlier gang of the user has no room, unless the gang is booked.
@@ -133,10 +152,8 @@ func (t *Tree) followsFirst(n *node, e Entry, more resource.Vector) *Refusal {
 		if r == nil || more.Get(r.Resource) <= 0 {
 			break
 		}
-		for booked := range t.waiters.Booked {
-			if booked.Gang == e.Gang {
-				return nil
-			}
+		if _, _, isBooked := t.waiters.Booked(e.Gang); isBooked {
+			break
 		}
 		r.Behind, r.Asked = true, more.Get(r.Resource)
 		return r

@@ -64,6 +64,9 @@ type Tree struct {
 	// hasCaps is true if a queue has MaxRunning or MaxPerUser.
 	hasCaps bool
 	waiters Waiters
+	// holders caches holdersUnder for the versions in holdersIn.
+	holders   map[*node][]gang.ID
+	holdersIn [2]uint64
 	// now is the time of the last Advance. The queues are ordered by their past usage every scoreInterval, which is zero if no
 	// queue has a half-life. metered counts the changes of their usage.
 	now, scoredAt time.Time

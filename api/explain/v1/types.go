@@ -508,6 +508,8 @@ type WhatIf struct {
 	// InPlaceOf refers to a waiting gang in the namespace whose members this request replaces. The prediction keeps
 	// that gang's position and priority, and also its queue unless Queue is set.
 	InPlaceOf *Named `json:"inPlaceOf,omitempty"`
+	// AddsTo is a running gang that would grow by the members. They count for its user, and not as another running gang.
+	AddsTo *Named `json:"addsTo,omitempty"`
 	// Members lists the pods that must start together.
 	Members []Members `json:"members"`
 }

@@ -71,6 +71,7 @@ func (j *Job) incomplete() (stored incomplete, exists bool) {
 func (j *Job) failIfIncomplete() {
 	if stored, exists := j.incomplete(); exists && stored.decides(j) && j.Phase() == Succeeded {
 		j.State, j.Failed, j.Cause, j.Message = string(Failed), true, cause.Evicted, Excerpt(stored.Message)
+		j.Progress = "" // It counts the evicted pods as done.
 	}
 }
 

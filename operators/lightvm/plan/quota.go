@@ -70,7 +70,7 @@ func WaitOf(forecast *explainv1.Prediction, node string, growth corev1.ResourceL
 		}
 		// The kubelet would defer the resize, and then take freed capacity that is booked for other jobs.
 		reason, cause = jobview.WaitingForCapacity, "node "+node+" does not have enough free capacity; "+fullNodeFix
-	case "OverQuota":
+	case "OverQuota", "AtLimit":
 		cause += "; free quota, " + quotaFix
 	case "NeverInQueue": // The scheduler's summary reports that a job cannot start, but the VM is running.
 		cause = "waiting for quota, because the increase is more than queue " + forecast.Queue + " can get; " + quotaFix

@@ -88,6 +88,7 @@ func (s *fixture) billsTheRightParty(t *testing.T) {
 	}
 
 	job := submittedBy(t, "colleague", submittable[0])
+	job.SetName("of-a-colleague")
 	allowed("a colleague's job", admin.Create(s.ctx, job))
 	allowed("labeling a colleague's job", patch(job, `{"labels":{"a":"b"}}`))
 	refused("changing the submitter", patch(job, `{"annotations":{"muster.sh/submitted-by":"boss"}}`))

@@ -65,6 +65,8 @@ tests:
       - {series: 'muster_scheduler_queue_pending{instance="a",queue="nlp",resource="cpu"}', values: 9x120}
       - {series: 'muster_scheduler_queue_used{instance="a",queue="nlp",resource="cpu"}', values: 4x120}
       - {series: 'muster_scheduler_queue_guaranteed{instance="a",queue="nlp",resource="cpu"}', values: 8x120}
+      - {series: 'muster_scheduler_queue_budget_used_ratio{instance="a",queue="nlp"}', values: 0.8x120}
+      - {series: 'muster_scheduler_queue_budget_used_ratio{instance="a",queue="cv"}', values: 0.79x120}
       - {series: 'spark_application_failed_submission_count{instance="o"}', values: 0+1x120}
       - {series: 'muster_api_history_lag_seconds{instance="h"}', values: 0+60x120}
     promql_expr_test:
@@ -75,6 +77,7 @@ tests:
           - {labels: 'ALERTS{alertname="MusterWritesFail",alertstate="firing",code="403",resource="reservations",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterGangsCantStart",alertstate="firing",queue="nlp",severity="info",verdict="TooBig"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterPodsNeverAppear",alertstate="firing",queue="nlp",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterQueueBudgetNearlyUsed",alertstate="firing",queue="nlp",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterQueueBelowGuarantee",alertstate="firing",instance="a",queue="nlp",resource="cpu",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterEvictionsRefused",alertstate="firing",queue="cv",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterSubmissionsFail",alertstate="firing",severity="info"}', value: 1}
