@@ -189,6 +189,6 @@ func lastServed(ms *v1alpha1.Microservice, history []Version) (*Version, error) 
 			return v, nil
 		}
 	}
-	return nil, errors.New(`it has no earlier version that served successfully; to use another version, name it with --to. ` +
+	return nil, errors.New(`no earlier version has served successfully; to use another version, name it with --to. ` +
 		`"muster service status" lists the versions`)
 }

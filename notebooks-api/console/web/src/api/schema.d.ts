@@ -2728,7 +2728,7 @@ export interface components {
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
-            /** @description The user who submitted the job through this API. A run has its schedule's user. Omitted for jobs that were created with kubectl. */
+            /** @description The user who submitted the job, if that is recorded. A run has its schedule's user. */
             user?: string;
             /** @description The reasons for which the job's pods waited during the last day, oldest first. Omitted in lists. */
             waits?: components["schemas"]["JobWait"][] | null;
@@ -3996,7 +3996,7 @@ export interface components {
             uid: string;
             /** @description The service's URL at its first host. Without a host, its URL inside the cluster. */
             url?: string;
-            /** @description The user who created the workload through this API. */
+            /** @description The user who created the workload, if that is recorded. */
             user?: string;
             /**
              * Format: int64
@@ -4487,7 +4487,7 @@ export interface components {
             lentMemoryGiBHours?: number;
             /** Format: double */
             memoryGiBHours: number;
-            /** @description The name of the namespace, queue, user or flavor. It is empty for pods that are charged to no queue, that were not submitted through this API, or whose node had no flavor. */
+            /** @description The name of the namespace, queue, user or flavor. It is empty for pods that are charged to no queue, whose user is not recorded, or whose node had no flavor. */
             name: string;
             /**
              * Format: int64
@@ -4576,7 +4576,7 @@ export interface components {
             stopped?: boolean;
             /** @description The UID of the Kubernetes object. */
             uid: string;
-            /** @description The user who created the workload through this API. */
+            /** @description The user who created the workload, if that is recorded. */
             user?: string;
             /** @description Warnings about values in the request that were corrected. */
             warnings?: string[] | null;
@@ -4697,7 +4697,7 @@ export interface components {
             /** Format: date-time */
             started?: string;
             uid: string;
-            /** @description The user who created the workload through this API. */
+            /** @description The user who created the workload, if that is recorded. */
             user?: string;
         };
         WorkloadMetrics: {
@@ -8089,7 +8089,7 @@ export interface operations {
                 schedule?: string;
                 /** @description Return only jobs that are charged to this queue. */
                 queue?: string;
-                /** @description Return only jobs that this user submitted through this API. */
+                /** @description Return only jobs that this user submitted. */
                 user?: string;
                 /** @description Return only jobs of this kind, such as SparkApplication. */
                 kind?: string;
@@ -8208,7 +8208,7 @@ export interface operations {
                 schedule?: string;
                 /** @description Return only jobs that are charged to this queue. */
                 queue?: string;
-                /** @description Return only jobs that this user submitted through this API. */
+                /** @description Return only jobs that this user submitted. */
                 user?: string;
                 /** @description Return only jobs of this kind, such as SparkApplication. */
                 kind?: string;
@@ -13927,6 +13927,15 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
             /** @description Unprocessable Entity */
             422: {
                 headers: {
@@ -17088,7 +17097,7 @@ export interface operations {
                 namespace?: string;
                 /** @description Count only pods that are charged to this queue. */
                 queue?: string;
-                /** @description Count only pods of jobs that this user submitted through this API. */
+                /** @description Count only pods of jobs that this user submitted. */
                 user?: string;
                 /** @description Count only pods on nodes of this flavor. A report that is filtered or grouped by flavor has no idle or deserved hours. */
                 flavor?: string;
