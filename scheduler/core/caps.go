@@ -107,8 +107,8 @@ func (p *pass) skipsForCap(g *group) bool {
 	return r != nil
 }
 
-// mightUseBookedRoom reports whether a refusal by a cap might end once the starts of the booked gangs are known. Those of gangs that
-// wait for quota are computed on demand.
+// mightUseBookedRoom reports whether a refusal by a cap might end once the starts of the booked gangs are known. The start of a gang
+// that waits for quota is computed on demand.
 func (g *group) mightUseBookedRoom(r *queue.Refusal) bool {
 	return r != nil && r.Booked > 0 && g.expectedRuntime() > 0 && !g.queues.Exceeds(g.queueName(), g.queues.Request(g.decl.ID))
 }

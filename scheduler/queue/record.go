@@ -42,7 +42,7 @@ type Record struct {
 	// part.
 	NonPreemptible    resource.Vector `json:"nonPreemptible,omitzero"`
 	MaxNonPreemptible Limits          `json:"maxNonPreemptible,omitempty"`
-	// Running is the number of gangs that have capacity in the queue and its descendants. The next three fields are those of Spec.
+	// Running is the number of gangs that have capacity in the queue and its descendants. The next three fields come from Spec.
 	Running    int64  `json:"running,omitempty"`
 	MaxRunning int64  `json:"maxRunning,omitempty"`
 	MaxPerUser Limits `json:"maxPerUser,omitempty"`

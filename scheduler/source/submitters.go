@@ -29,7 +29,7 @@ type workloadKind struct {
 	isChecked bool
 }
 
-// linkKinds lists the objects between the pods and the workloads, apart from those of a Microservice.
+// linkKinds lists the objects between the pods and the workloads, except for a Microservice.
 var linkKinds = []workloadKind{{"RayCluster", schema.GroupVersionResource{Group: "ray.io", Version: "v1", Resource: "rayclusters"}, false}}
 
 type workloadKey struct{ group, kind, namespace, name string }
