@@ -117,7 +117,8 @@ func schedulerKinds() string {
 	var rows strings.Builder
 	for _, k := range jobview.All {
 		if r := k.Resource(); r.Group != "" {
-			fmt.Fprintf(&rows, "\t{%q, schema.GroupVersionResource{Group: %q, Version: %q, Resource: %q}, true},\n", k.API, r.Group, r.Version, r.Resource)
+			fmt.Fprintf(&rows, "\t{%q, schema.GroupVersionResource{Group: %q, Version: %q, Resource: %q}, true},\n",
+				k.API, r.Group, r.Version, r.Resource)
 		}
 	}
 	return schedulerHeader + rows.String() + "}\n"

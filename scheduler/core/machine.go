@@ -233,17 +233,8 @@ func (m *Machine) apply(e Event) {
 		m.budgets[e.Name] = e.Allowed
 	case BudgetGone:
 		delete(m.budgets, e.Name)
-	case QueueSet:
-		m.queues.Set(e.Queue)
-		m.queuesChanged()
-	case QueueGone:
-		m.queues.Unset(e.Name)
-		m.queuesChanged()
-	case NamespaceSet:
-		m.queues.SetHome(e.Name, e.Queue)
-		m.quotasChanged()
-	case HoursSpent:
-		m.queues.SetSpent(e.ByQueue)
+	case QueueSet, QueueGone, NamespaceSet, HoursSpent:
+		applyToQueues(m, e)
 	case NodeChosen:
 		m.nodeChosen(e)
 	case AtPreBind:

@@ -20,6 +20,22 @@ func (m *Machine) queuesChanged() {
 	m.hastenSearches(func(*admission.Hold) bool { return true })
 }
 
+func applyToQueues(m *Machine, e Event) {
+	switch e := e.(type) {
+	case QueueSet:
+		m.queues.Set(e.Queue)
+		m.queuesChanged()
+	case QueueGone:
+		m.queues.Unset(e.Name)
+		m.queuesChanged()
+	case NamespaceSet:
+		m.queues.SetHome(e.Name, e.Queue)
+		m.quotasChanged()
+	case HoursSpent:
+		m.queues.SetSpent(e.ByQueue)
+	}
+}
+
 // quotasChanged reevaluates all gangs and charges each gang to its current queue. The cost is acceptable because queues
 // rarely change.
 func (m *Machine) quotasChanged() {

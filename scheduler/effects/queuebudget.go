@@ -51,7 +51,8 @@ func (q *queueStatuses) reportBudget(ctx context.Context, found *unstructured.Un
 	if isKnown || c.Type == "" || c.Reason == withinBudget {
 		return nil
 	}
-	return q.sendEvent(ctx, objectEvent{about: referenceTo(found), kind: v1.EventTypeWarning, reason: c.Reason, note: c.Message, at: q.Clock.Now()})
+	e := objectEvent{about: referenceTo(found), kind: v1.EventTypeWarning, reason: c.Reason, note: c.Message, at: q.Clock.Now()}
+	return q.sendEvent(ctx, e)
 }
 
 func referenceTo(u *unstructured.Unstructured) v1.ObjectReference {

@@ -12,15 +12,18 @@ import (
 	v1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/learned"
+	"muster.sh/muster/scheduler/queue"
 )
 
 func TestStoreAndReadRoundTrip(t *testing.T) {
 	e := core.RunsLearned{At: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), Runs: []booking.Runs{
 		{Class: booking.Class{Namespace: "team", Application: "nightly"}, Seconds: []int64{600, 660}}, {Seconds: []int64{1}},
 	}, Backfilled: []core.Backfilled{{Gang: "podgroup/team/quick", Before: "podgroup/team/large", Until: time.Date(2030, 1, 1, 12, 5, 0, 0, time.UTC), Runs: 2}}}
+	e.Past = []queue.PastUsage{{Queue: "team", At: e.At, Average: map[string]float64{"cpu": 1500.25}, Used: resource.Vector{}.With("cpu", 2000)}}
 	var stored v1.ConfigMap
 	if err := learned.Store(&stored, e); err != nil {
 		t.Fatal(err)

@@ -64,11 +64,12 @@ func (c *collector) setHours(hours map[string]float64) {
 
 // lackHours reports that nothing measures the usage of the queues that have a budget.
 func (c *collector) lackHours() {
+	const unmeasured = "the budget has no effect, because nothing measures the GPU hours: set api.enabled and api.database.enabled"
 	c.setHours(nil)
 	for _, name := range ordered.Keys(c.withBudget) {
 		if b := c.withBudget[name]; !b.isWarned {
 			b.isWarned = true
-			c.notice(b.queue, "", []string{"the budget has no effect, because nothing measures the GPU hours: set api.enabled and api.database.enabled"})
+			c.notice(b.queue, "", []string{unmeasured})
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"muster.sh/muster/scheduler/ordered"
 )
 
-// Admission checks the annotation muster.sh/submitted-by only on workloads and on Spark drivers. The user of another pod is therefore that of
+// Admission checks the annotation muster.sh/submitted-by only on workloads and on Spark drivers. Another pod therefore has the user of
 // its nearest controller with the annotation. The workloads are watched only once a queue needs to know its users.
 
 // workloadKind is a kind of object that can lead from a pod to its submitter.

@@ -2,6 +2,7 @@ package submit
 
 import (
 	"context"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -38,7 +39,8 @@ func createRemotely(ctx context.Context, s *apiclient.Server, r *request.Submiss
 	}
 	r.Object.SetName(created.Name)
 	r.Object.SetUID(created.ID)
-	return request.Result{Replaced: created.Replaced, Warnings: append(created.Warnings, startWarnings(r, &created.Forecast.Prediction)...)}, nil
+	warnings := slices.Concat(created.Warnings, startWarnings(r, &created.Forecast.Prediction))
+	return request.Result{Replaced: created.Replaced, Warnings: warnings}, nil
 }
 
 // create submits a job and sets its name, or only validates the job if dryRun is set. The warnings of the result

@@ -32,7 +32,8 @@ const stoppingWindow = 30 * time.Second
 // about its eviction. The value is empty if the job needs no annotation.
 func (j *Job) NoteEviction(pod *corev1.Pod, eviction *corev1.Event) (string, error) {
 	stored, exists := j.incomplete()
-	next := incomplete{Job: j.Object.GetUID(), Restarts: j.restarts.Count, Pod: pod.UID, Message: describeIncomplete(pod.Name, eviction.Message)}
+	message := describeIncomplete(pod.Name, eviction.Message)
+	next := incomplete{Job: j.Object.GetUID(), Restarts: j.restarts.Count, Pod: pod.UID, Message: message}
 	hasSucceeded, hasFailed := pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed
 	isFinal := exists && stored.Stopping.IsZero()
 	hasLaterEviction := exists && !stored.Stopping.Before(eviction.CreationTimestamp.Time)

@@ -8,8 +8,12 @@ import (
 	"time"
 )
 
-// ConfigMap is in the scheduler's namespace, and the chart creates it. Its key has a Month as JSON.
-const ConfigMap, Key = "muster-gpu-hours", "hours.json"
+const (
+	// ConfigMap is in the scheduler's namespace, and the chart creates it.
+	ConfigMap = "muster-gpu-hours"
+	// Key has a Month as JSON.
+	Key = "hours.json"
+)
 
 // Month holds the GPU hours of each queue, without its descendants, since the start of a month.
 type Month struct {
