@@ -93,6 +93,7 @@ func (s *fixture) billsTheRightParty(t *testing.T) {
 	allowed("labeling a colleague's job", patch(job, `{"labels":{"a":"b"}}`))
 	refused("changing the submitter", patch(job, `{"annotations":{"muster.sh/submitted-by":"boss"}}`))
 	pod := submittedBy(t, userB, `{apiVersion: v1, kind: Pod, spec: `+idlePodSpec+`}`)
+	pod.SetName("no-driver")
 	allowed("a pod that is not a driver", tenant.Create(s.ctx, pod))
 	refused("turning that pod into a driver", patch(pod, `{"labels":{"spark-role":"driver"}}`))
 	schedule := submittedBy(t, userA, strings.Replace(submittable[1], "jobTemplate: {", "jobTemplate: {metadata: {annotations: {muster.sh/submitted-by: boss}}, ", 1))
