@@ -44,8 +44,8 @@ var rules = map[string]rule{
 	"journal":    {pure: true, knows: "resource core"},
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
-	"explain": {knows: "ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity"},
-	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podcharge internal/pod/podclass", objects: true},
+	"explain": {knows: "ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity internal/input/timespan"},
+	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/gpuhours internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podcharge internal/pod/podclass", objects: true},
 	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podcharge internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
@@ -53,7 +53,7 @@ var rules = map[string]rule{
 	"plugin":     {knows: "resource numa gang cluster core internal/kube/deviceclaims internal/pod/podcharge", objects: true, framework: true},
 	"dryrun":     {knows: "gang preemption core", objects: true, framework: true},
 	"run": {
-		knows:   "ordered resource gang planner preemption queue core journal source effects hold plugin dryrun explain visibility api/v1alpha1 api/explain/v1 api/config/v1alpha1 internal/input/configflags internal/input/quantity internal/version",
+		knows:   "ordered resource gang planner preemption queue core journal source effects hold plugin dryrun explain visibility api/v1alpha1 api/explain/v1 api/config/v1alpha1 internal/input/configflags internal/input/quantity internal/kube/outsideuser internal/version",
 		objects: true, framework: true,
 	},
 
