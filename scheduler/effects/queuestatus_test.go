@@ -96,6 +96,7 @@ func TestEachThresholdOfABudgetIsReportedOnce(t *testing.T) {
 	b := newBench(t, newQueueObject(volcano.QueueStateOpen))
 	for _, spent := range []float64{79, 80, 90, 100, 120, 0} {
 		newQueueStatuses(&b.cfg).round(t.Context(), record(func(r *core.QueueRecord) { r.Budget, r.Spent = 100, spent })) // as a new leader
+		b.clock.Step(queueSyncInterval)
 	}
 	if got := b.notes(); strings.Count(got, "Warning BudgetNearlyUsed") != 1 || strings.Count(got, "Warning BudgetUsedUp") != 1 {
 		t.Errorf("got the events\n%s", got)
