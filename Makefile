@@ -153,10 +153,10 @@ histories: ## run the scheduler's property tests on 10,000 random histories with
 		'^TestHistoriesOf' 1 $(call share,10) $(RARE_HISTORIES)
 
 # A conflicting victim that seems to fit beside its preemptor, a promise during the check of a preemptor's plan,
-# a victim with victims of its own, and a victim that two preemptions share.
+# a victim with victims of its own, a victim that two preemptions share, and two non-preemptible gangs that start in one step.
 RARE_HISTORIES := '^TestGuaranteeThatEvictionsEndBesideAntiAffinity$$' 38782 1 \
 	'^TestGuaranteeOfPromises$$' 13406700993065 1 '^TestGuaranteeThatEvictionsEnd$$' 10740585957278 1 \
-	'^TestHistoriesOfNotices$$' 26949054770546 1
+	'^TestHistoriesOfNotices$$' 26949054770546 1 '^TestHistories$$' 1195832 1
 
 # The command of the suite with this name.
 guarantees:

@@ -31,7 +31,9 @@ func (m *Machine) start(g *group) {
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	g.notePending()
 	m.revokeEntitlements(g)
-	g.grantAtStart()
+	if g.grantAtStart(); g.isNonPreemptible() { // The ledger does not know grants, so its changes may have been charged without this one.
+		m.charge(g.decl.ID)
+	}
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {
 		if g.stored == nil {
 			m.dropReservation(g) // a previous leader left this Reservation from an earlier start
