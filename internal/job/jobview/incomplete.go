@@ -3,8 +3,12 @@ package jobview
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
+	"strconv"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -23,7 +27,12 @@ type incomplete struct {
 	// Stopping is the time of the eviction until the pod has exited with 0. The record is written that early so that it
 	// precedes the job's success.
 	Stopping time.Time `json:"stopping,omitzero"`
+	// Indexes holds the completion index of each evicted pod that has not failed. It is nil if not all of them are known.
+	Indexes map[types.UID]int `json:"indexes,omitempty"`
 }
+
+// maxEvictedIndexes limits the size of the record.
+const maxEvictedIndexes = 200
 
 // stoppingWindow is how long a record applies if its pod is never seen to end. A job that ends later has replaced the pod.
 const stoppingWindow = 30 * time.Second
@@ -37,22 +46,34 @@ func (j *Job) NoteEviction(pod *corev1.Pod, eviction *corev1.Event) (string, err
 	hasSucceeded, hasFailed := pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed
 	isFinal := exists && stored.Stopping.IsZero()
 	hasLaterEviction := exists && !stored.Stopping.Before(eviction.CreationTimestamp.Time)
+	var indexes map[types.UID]int
+	index, err := strconv.Atoi(pod.Annotations[batchv1.JobCompletionIndexAnnotation])
+	if knowsAll := !exists || stored.Indexes != nil; knowsAll && err == nil && j.Indexes != nil && len(stored.Indexes) < maxEvictedIndexes {
+		indexes = map[types.UID]int{pod.UID: index}
+		if maps.Copy(indexes, stored.Indexes); hasFailed {
+			delete(indexes, pod.UID)
+		}
+	}
+	wasLast := len(indexes) == 0 && (indexes != nil || stored.Pod == pod.UID)
 	switch {
-	case hasFailed && stored.Pod == pod.UID:
+	case hasFailed && !exists:
+		return j.Object.GetAnnotations()[bookkeeping.Incomplete], nil
+	case hasFailed && wasLast:
 		return "", nil
 	case hasFailed, isFinal, hasLaterEviction && !hasSucceeded:
-		return j.Object.GetAnnotations()[bookkeeping.Incomplete], nil
+		next = stored
 	case !hasSucceeded:
 		next.Stopping = eviction.CreationTimestamp.UTC()
 	}
+	next.Indexes = indexes
 	text, err := json.Marshal(next)
 	return string(text), err
 }
 
-// IsIncomplete reports whether a pod of a job that has ended only appears to have succeeded.
-func (j *Job) IsIncomplete() bool {
+// HidesEvictedIndexes reports whether Job.Indexes counts indexes as succeeded whose pods only appear to have succeeded.
+func (j *Job) HidesEvictedIndexes() bool {
 	stored, exists := j.incomplete()
-	return exists && stored.decides(j)
+	return exists && stored.decides(j) && stored.Indexes == nil
 }
 
 // decides reports whether the eviction has caused the end of a job.
@@ -70,7 +91,15 @@ func (j *Job) incomplete() (stored incomplete, exists bool) {
 }
 
 func (j *Job) failIfIncomplete() {
-	if stored, exists := j.incomplete(); exists && stored.decides(j) && j.Phase() == Succeeded {
+	stored, exists := j.incomplete()
+	if !exists {
+		return
+	}
+	if isFinal := stored.Stopping.IsZero(); j.Indexes != nil && (isFinal || stored.decides(j)) {
+		j.Indexes.countAsFailed(slices.Collect(maps.Values(stored.Indexes)))
+		j.Progress = fmt.Sprintf("%d/%d pods done", j.Indexes.Succeeded, j.Indexes.Total)
+	}
+	if stored.decides(j) && j.Phase() == Succeeded {
 		j.State, j.Failed, j.Cause, j.Message = string(Failed), true, cause.Evicted, Excerpt(stored.Message)
 		j.Progress = "" // It counts the evicted pods as done.
 	}

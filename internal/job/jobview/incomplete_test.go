@@ -23,9 +23,13 @@ func TestAJobIsIncompleteIfAnEvictedPodHasSucceeded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{UID: "job"}}
 		ends := rapid.SliceOfN(rapid.SampledFrom([]corev1.PodPhase{corev1.PodSucceeded, corev1.PodFailed}), 1, 4).Draw(t, "ends")
+		if rapid.Bool().Draw(t, "indexed") {
+			job.Spec.CompletionMode, job.Status.CompletedIndexes = new(batchv1.IndexedCompletion), "0-4"
+		}
 		phases := slices.Repeat([]corev1.PodPhase{corev1.PodRunning}, len(ends))
 		see := func(i int) {
 			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: types.UID(fmt.Sprint(i))}, Status: corev1.PodStatus{Phase: phases[i]}}
+			pod.Annotations = map[string]string{batchv1.JobCompletionIndexAnnotation: fmt.Sprint(i)}
 			eviction := &corev1.Event{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(start.Add(time.Duration(i) * time.Second))}}
 			text, err := new(BatchJob.Of(job)).NoteEviction(pod, eviction)
 			if err != nil {
@@ -51,6 +55,19 @@ func TestAJobIsIncompleteIfAnEvictedPodHasSucceeded(t *testing.T) {
 		for _, i := range rapid.Permutation([]int{0, 1, 2, 3}[:len(ends)]).Draw(t, "order") {
 			phases[i] = ends[i]
 			see(i)
+		}
+		if x := BatchJob.Of(job).Indexes; x != nil {
+			var failed, succeeded [][2]int
+			for i, end := range slices.Concat(ends, slices.Repeat([]corev1.PodPhase{""}, 5-len(ends))) {
+				if end == corev1.PodSucceeded {
+					failed = append(failed, [2]int{i, i})
+				} else {
+					succeeded = append(succeeded, [2]int{i, i})
+				}
+			}
+			if x.FailedOnes != formatIndexes(failed) || x.Failed != len(failed) || x.Succeeded != len(succeeded) {
+				t.Fatalf("got %+v, want the failed indexes %v", x, failed)
+			}
 		}
 		for _, after := range []time.Duration{5 * time.Second, time.Hour} {
 			if got := phaseAt(after); got == Failed != slices.Contains(ends, corev1.PodSucceeded) {

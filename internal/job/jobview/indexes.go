@@ -33,6 +33,39 @@ func IndexesOf(job *batchv1.Job) *Indexes {
 	}
 }
 
+// countAsFailed moves some indexes from the succeeded to the failed indexes.
+func (x *Indexes) countAsFailed(indexes []int) {
+	var succeeded, failed [][2]int
+	for first, last := range indexRanges(x.FailedOnes) {
+		failed = append(failed, [2]int{first, last})
+	}
+	slices.Sort(indexes)
+	for first, last := range indexRanges(x.SucceededOnes) {
+		for _, i := range indexes {
+			if first <= i && i <= last {
+				succeeded, failed, first = append(succeeded, [2]int{first, i - 1}), append(failed, [2]int{i, i}), i+1
+			}
+		}
+		succeeded = append(succeeded, [2]int{first, last})
+	}
+	x.SucceededOnes, x.FailedOnes = formatIndexes(succeeded), formatIndexes(failed)
+	x.Succeeded, x.Failed = CountIndexes(x.SucceededOnes), CountIndexes(x.FailedOnes)
+}
+
+// formatIndexes returns disjoint ranges in Kubernetes' format. It skips empty ranges.
+func formatIndexes(ranges [][2]int) string {
+	slices.SortFunc(ranges, func(a, b [2]int) int { return a[0] - b[0] })
+	var parts []string
+	for _, r := range ranges {
+		if r[0] == r[1] {
+			parts = append(parts, strconv.Itoa(r[0]))
+		} else if r[0] < r[1] {
+			parts = append(parts, strconv.Itoa(r[0])+"-"+strconv.Itoa(r[1]))
+		}
+	}
+	return strings.Join(parts, ",")
+}
+
 // CountIndexes returns the number of indexes in a list in Kubernetes' format, such as 1,3-5.
 func CountIndexes(text string) (n int) {
 	for first, last := range indexRanges(text) {

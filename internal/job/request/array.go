@@ -54,7 +54,7 @@ func RetryFailed(k *jobview.Kind, job *unstructured.Unstructured) (*unstructured
 	if !ok || before.Indexes == nil {
 		return nil, apistatus.Conflict("only an array job can repeat just its failed indexes; retry the whole job instead")
 	}
-	if before.IsIncomplete() {
+	if before.HidesEvictedIndexes() {
 		return nil, apistatus.Conflict("an evicted index of the array job counts as succeeded; retry the whole job instead")
 	}
 	left := before.Indexes.Total - before.Indexes.Succeeded
