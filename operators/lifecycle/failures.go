@@ -27,12 +27,16 @@ func jobSetOf(o client.Object) *metav1.OwnerReference {
 	return nil
 }
 
-// storesFailures reports whether an object is a Job or a TFJob whose last pod failure is stored in an annotation, because the pod can
-// be deleted. See jobview.LastFailure.
+// storesFailures reports whether the last pod failure of a job is stored in an annotation, because the pod can be deleted. See
+// jobview.LastFailure.
 func storesFailures(o client.Object) bool {
-	_, isJob := o.(*batchv1.Job)
-	_, isTFJob := o.(*kubeflow.TFJob)
-	return isTFJob || isJob && jobSetOf(o) != nil || isGangJob(o)
+	switch o.(type) {
+	case *kubeflow.TFJob, *kubeflow.PyTorchJob:
+		return true
+	case *batchv1.Job:
+		return jobSetOf(o) != nil || isGangJob(o)
+	}
+	return false
 }
 
 // failure is a pod failure that is not stored yet.
@@ -76,7 +80,7 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 		return r.lost.start()
 	}
 	job, isJob := o.(*batchv1.Job)
-	if !isJob && !seen.Cause.IsEviction() { // The TFJob controller records other failures as restarts.
+	if !isJob && !seen.Cause.IsEviction() { // The controllers of training jobs report other failures.
 		return nil
 	}
 	previous := jobview.StoredFailure(o)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -229,5 +230,21 @@ func TestAJobSetThatWaitsAgainNamesItsEviction(t *testing.T) {
 	seen := jobview.Observed{Now: at.Time, Pods: jobview.JobSet.InspectAll([]corev1.Pod{waiting})}
 	if got := view.Status(seen).Message; got != "pod x-0 was evicted; waiting for capacity" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAFailedPyTorchJobNamesItsEviction(t *testing.T) {
+	at := metav1.Unix(1_900_000_000, 0)
+	job := &kubeflow.PyTorchJob{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "job"}}
+	job.Status.CompletionTime = &at
+	job.Status.Conditions = []kubeflow.JobCondition{{Type: kubeflow.JobFailed, Status: corev1.ConditionTrue}}
+	r, read := reconcilerFor(t, jobview.PyTorch, job)
+	evicted := jobview.LastFailure{Job: job.UID, At: at.Time, Cause: cause.Evicted, Message: "pod x-master-0 was evicted"}
+	r.lost = &lossWatcher{watching: true, failures: map[types.NamespacedName]failure{client.ObjectKeyFromObject(job): {LastFailure: evicted}}}
+	if err := r.storeFailure(t.Context(), read()); err != nil || !needsReconcile(jobview.PyTorch, job) {
+		t.Fatalf("the job is not reconciled: %v", err)
+	}
+	if s := new(jobview.PyTorch.Of(read())).Status(jobview.Observed{}); s.Cause != cause.Evicted || s.Message != evicted.Message {
+		t.Errorf("the cause is %s: %s", s.Cause, s.Message)
 	}
 }

@@ -149,7 +149,7 @@ func (w *lossWatcher) take(job types.NamespacedName) []loss {
 func (r *Reconciler) countLosses(ctx context.Context, o client.Object) (changed bool, err error) {
 	name := client.ObjectKeyFromObject(o)
 	seen := r.lost.take(name)
-	if r.lost == nil {
+	if r.lost == nil || r.kind.External { // The operators of external kinds count lost pods themselves.
 		return false, nil
 	}
 	limit, limited, err := podloss.Allowed(o)

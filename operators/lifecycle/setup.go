@@ -165,7 +165,7 @@ func (s *controllers) add(ctx context.Context, k *jobview.Kind, in cluster.Clust
 			return fmt.Errorf("index %s objects by their names: %w", named.API, err)
 		}
 	}
-	if k.Deadline != nil && !k.External { // The operators of external kinds count lost pods themselves.
+	if countsLosses := k.Deadline != nil && !k.External; countsLosses || k == jobview.PyTorch { // A JobSet's Jobs record its failures.
 		var err error
 		if r.lost, err = newLossWatcher(s.mgr, k, s.namespaces); err != nil {
 			return err
@@ -180,7 +180,7 @@ func (s *controllers) add(ctx context.Context, k *jobview.Kind, in cluster.Clust
 	}
 	if r.lost != nil {
 		r.lost.watch = built.Watch
-		// A TFJob's pods have no finalizer, so a lost pod can disappear immediately. Start the pod watch now: a watch
+		// A training job's pods have no finalizer, so a lost pod can disappear immediately. Start the pod watch now: a watch
 		// that started only when a job needs it could miss the pod.
 		if !k.IsBuiltIn() {
 			if err := r.lost.start(); err != nil {

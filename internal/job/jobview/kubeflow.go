@@ -42,9 +42,11 @@ func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) train
 		t := parts(o)
 		j := t.read()
 		j.Wanted = countPods(t.podSets(replicasField))
+		if !k.External || !j.Ended { // A failed PyTorchJob names its last failure instead.
+			j.readEviction(o)
+		}
 		if !k.External {
 			j.Queue, j.restarts = TFJobQueue(o.(*kubeflow.TFJob)), RestartsOf(o)
-			j.readEviction(o)
 			return j
 		}
 		j.gangSize = j.Wanted
