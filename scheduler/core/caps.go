@@ -83,8 +83,7 @@ func (g *group) demandOf(more resource.Vector) queue.Demand {
 
 // exceedsCapAlone reports whether a waiting gang needs more than one user may have.
 func (g *group) exceedsCapAlone() bool {
-	r := g.overCap()
-	return r != nil && r.Never
+	return g.phase == Waiting && g.queues.HasCaps() && g.queues.ExceedsCapAlone(g.queueName(), g.queues.Request(g.decl.ID))
 }
 
 func capVerdict(r *queue.Refusal, queueName string) gang.Verdict {

@@ -33,10 +33,20 @@ func (g *group) wantsNonPreemptible() bool {
 	return g.decl.NonPreemptible && g.queues.Grants(g.queueName())
 }
 
-// grantAtStart grants a starting gang the full non-preemptible capacity that it asked for.
-func (g *group) grantAtStart() {
-	if g.grant = (grant{}); g.wantsNonPreemptible() {
-		g.grant = grant{g.queueName(), g.capacityOfMinimum()}
+// grantAtStart returns the full non-preemptible capacity that a starting gang has asked for.
+func (g *group) grantAtStart() grant {
+	if !g.wantsNonPreemptible() {
+		return grant{}
+	}
+	return grant{g.queueName(), g.capacityOfMinimum()}
+}
+
+// setGrant stores a gang's grant, and charges it to the queue. The ledger does not know grants, so no change of the ledger does that.
+func setGrant(m *Machine, g *group, granted grant) {
+	if granted.exists() || g.isNonPreemptible() {
+		g.grant = granted
+		m.charge(g.decl.ID)
+		m.reviewed[g.decl.ID] = true
 	}
 }
 
@@ -86,12 +96,7 @@ func (m *Machine) reviewGrant(g *group) {
 	case g.whyNotGranted(more) == "":
 		granted = grant{g.queueName(), g.grant.amount.Add(more)}
 	}
-	if !granted.exists() && !g.isNonPreemptible() {
-		return
-	}
-	g.grant = granted
-	m.charge(g.decl.ID)
-	m.reviewed[g.decl.ID] = true
+	setGrant(m, g, granted)
 }
 
 // whyNotGranted returns why a started gang cannot get the additional non-preemptible capacity in more, or "" if the

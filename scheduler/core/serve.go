@@ -66,7 +66,8 @@ func (m *Machine) reset(g *group) {
 	m.closeReserve(g)
 	delete(m.vacancies, g.decl.ID)
 	m.endClaim(g)
-	g.phase, g.grant, g.admission, g.needsQuota = Collecting, grant{}, nil, false
+	setGrant(m, g, grant{})
+	g.phase, g.admission, g.needsQuota = Collecting, nil, false
 	g.pooling = pooling{}
 	g.attempt.invalidate()
 	m.nothingToOffer = false

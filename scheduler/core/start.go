@@ -31,9 +31,7 @@ func (m *Machine) start(g *group) {
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	g.notePending()
 	m.revokeEntitlements(g)
-	if g.grantAtStart(); g.isNonPreemptible() { // The ledger does not know grants, so its changes may have been charged without this one.
-		m.charge(g.decl.ID)
-	}
+	setGrant(m, g, g.grantAtStart())
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {
 		if g.stored == nil {
 			m.dropReservation(g) // a previous leader left this Reservation from an earlier start
@@ -105,7 +103,8 @@ func (m *Machine) abortStart(g *group, reason string) {
 		m.withdrawPlacement(mem)
 	}
 	m.expectReturns(g)
-	g.phase, g.grant, g.admission = Waiting, grant{}, nil
+	setGrant(m, g, grant{})
+	g.phase, g.admission = Waiting, nil
 	g.attempt.end()
 	m.touch(g)
 }

@@ -32,8 +32,10 @@ func (g *group) verdictCode() gang.Code {
 		return gang.Barred
 	case g.phase == Waiting && !g.backedOffUntil().IsZero():
 		return gang.BackedOff
-	case g.overCap() != nil:
-		return quotaCode(g.overCap())
+	}
+	switch overCap := g.overCap(); {
+	case overCap != nil:
+		return quotaCode(overCap)
 	case g.phase == Waiting && g.quota.lacks != nil:
 		return quotaCode(g.quota.lacks)
 	case g.phase == Waiting && !g.attempt.failed:

@@ -14,7 +14,7 @@ import (
 // except for gangs that end before its start, and a user's later gangs take none of a resource for which the user's first gang
 // has no room.
 
-// Waiters tells the tree about the waiting gangs.
+// Waiters describes the waiting gangs.
 type Waiters struct {
 	// Holders yields the gangs that have a hold, and Version changes with them.
 	Holders iter.Seq[Entry]
@@ -51,6 +51,11 @@ func (t *Tree) CheckCaps(e Entry, more Demand, end time.Time) *Refusal {
 		return r
 	}
 	return t.followsFirst(n, e, more.All)
+}
+
+// ExceedsCapAlone reports whether a request exceeds a cap of a queue whatever else runs.
+func (t *Tree) ExceedsCapAlone(queue string, more resource.Vector) bool {
+	return t.nodes[queue].exceedsCapAlone(more) != nil
 }
 
 // exceedsCapAlone returns the refusal of a request that exceeds a cap whatever else runs.

@@ -25,6 +25,8 @@ type users struct {
 	// excess is the sum over all users, and served counts the turns that have ended.
 	excess resource.Vector
 	served uint64
+	// takeTurns caches node.takesTurns.
+	takeTurns bool
 }
 
 // lastTurn is the turn of all gangs of a user except the first.
@@ -51,7 +53,7 @@ func (t *Tree) countUsers() {
 		t.hasCaps = t.hasCaps || isLimited || n.MaxRunning > 0
 		old := n.users.byUser
 		n.users.byUser, n.users.excess, n.pendingStarts = nil, resource.Vector{}, resource.Vector{}
-		if n.exists() && (isLimited || n.takesTurns()) {
+		if n.users.takeTurns = n.takesTurns(); n.exists() && (isLimited || n.users.takeTurns) {
 			n.users.byUser = map[string]*userState{}
 		} else if old == nil {
 			continue
@@ -195,7 +197,7 @@ func (t *Tree) TurnOf(e Entry) uint64 {
 }
 
 func (n *node) turnOf(e Entry) uint64 {
-	if n.users.byUser == nil || !n.takesTurns() {
+	if n.users.byUser == nil || !n.users.takeTurns {
 		return 0
 	}
 	u := n.users.byUser[e.User]
