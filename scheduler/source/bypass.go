@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/scheduler/ordered"
 )
 
@@ -21,15 +22,15 @@ func (c *collector) reportBypass(p *v1.Pod, format string, args ...any) {
 	c.request(bypass{about: owner(p), note: fmt.Sprintf(format, args...), version: p.ResourceVersion})
 }
 
-// checkNewPod reports a new pod that bypassed the quota check of its queue. Pods that already exist when the scheduler
-// starts are skipped, because an earlier leader reported them.
+// checkNewPod reports a new pod that bypassed the quota check of its queue. When the scheduler starts, it skips the pods
+// that an earlier leader has seen, or may have seen.
 func (c *collector) checkNewPod(p *pod) {
 	_, charged := p.obj.Annotations[chargedAnnotation]
-	switch by := controller(p.obj); {
-	case c.starting:
-	case p.gang != "" && createdOnNode(p.obj):
+	switch by, wasSeen := controller(p.obj), c.starting && podcharge.Of(p.obj) != ""; {
+	case p.gang != "" && createdOnNode(p.obj) && !wasSeen:
 		c.reportBypass(p.obj, "the pod was created with spec.nodeName, so no quota was checked. It is charged anyway, and can put its queue "+
 			"over quota. Use a node selector instead")
+	case c.starting:
 	case p.gang != "" && charged && by != nil && by.Kind == "DaemonSet":
 		c.reportBypass(p.obj, "the pod names DaemonSet %.64q as its controller, but no DaemonSet with that UID selects it. "+
 			"It is charged like any other pod", by.Name)

@@ -10,6 +10,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -244,5 +245,17 @@ func TestNewPodThatEvadesTheQuotaCheckIsReported(t *testing.T) {
 				t.Errorf("the pod is in gang %q, want the declared gang %q", v.pods["p"].Pod.Gang, c.gang)
 			}
 		})
+	}
+}
+
+func TestANewLeaderReportsOnlyTheBypassThatNoLeaderHasSeen(t *testing.T) {
+	pinned := func(p *v1.Pod) { p.Spec.NodeName = "n1" }
+	published := func(p *v1.Pod) { p.Annotations = podcharge.Annotations(p, "team") }
+	for report, option := range map[string]podOption{"spec.nodeName": in("team"), "": published} {
+		v := newView(t)
+		v.bound, v.starting = true, true
+		v.setNamespace("team", "team")
+		v.setPod(transformed(t, pinned, option))
+		v.expectBypass(report)
 	}
 }

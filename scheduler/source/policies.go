@@ -76,7 +76,7 @@ func concernsUsers(s *queue.Spec) bool {
 	return len(s.MaxPerUser) > 0 || s.UserTurns != nil && *s.UserTurns
 }
 
-// userNotes warns that a queue cannot tell its users apart.
+// userNotes warns that a queue cannot distinguish its users.
 func (c *collector) userNotes(s *queue.Spec) []string {
 	if c.identifiesUsers || !concernsUsers(s) {
 		return nil
