@@ -31,7 +31,7 @@ func hold(ctx context.Context, file string, timeout time.Duration) *Outcome {
 			return &Outcome{}
 		}
 		if time.Since(info.ModTime()) > timeout {
-			return &Outcome{Code: 1, Error: "the interactive job had no client for " + timespan.Format(timeout)}
+			return &Outcome{Code: script.AbandonedExitCode, Error: "the interactive job had no client for " + timespan.Format(timeout)}
 		}
 	}
 	return &Outcome{Code: terminated}

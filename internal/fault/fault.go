@@ -5,6 +5,7 @@ package fault
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"muster.sh/muster/internal/job/cause"
 )
@@ -45,7 +46,7 @@ func (e *Error) Error() string {
 		text = e.Field + ": " + text
 	}
 	if e.Fix != "" {
-		text += ". " + e.Fix
+		text += ". " + strings.TrimSuffix(e.Fix, ".")
 	}
 	return text
 }

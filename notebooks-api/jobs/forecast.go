@@ -44,7 +44,7 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 		return &Forecast{Start: "unknown", Unknown: "the scheduler did not respond in time"}
 	}
 	if err != nil {
-		return &Forecast{Start: "unknown", Unknown: problem.Of(err).Error()}
+		return &Forecast{Start: "unknown", Unknown: problem.Of(err).Error(), Warnings: forecast.Mistakes(err)}
 	}
 	f := &Forecast{Starts: result.Starts, Queue: result.Queue, Start: "now"}
 	if result.Starts {

@@ -201,7 +201,7 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 	}
 	o = s.object.DeepCopy()
 	result, err := request.Create(ctx, callerObjects{a.objects}, &request.Submission{
-		Kind: s.kind, Object: o, Replace: s.replace, Update: s.update, DryRun: s.dryRun,
+		Kind: s.kind, Object: o, Replace: s.replace, Update: s.update, DryRun: s.dryRun, SchedulerName: a.schedulerName,
 		IsRepeated: func(existing *unstructured.Unstructured) bool { return s.hasKey(existing, user) },
 	})
 	s.replaced, s.warnings = result.Replaced, append(s.warnings, result.Warnings...)

@@ -258,7 +258,7 @@ func (a *API) allQueues(r *http.Request) (*v1.QueueList, error) {
 	}
 	list := &v1.QueueList{Total: amountsOf(capacity.Positive()), Unavailable: amountsOf(unavailable)}
 	for i := range records {
-		if r := &records[i]; r.Declared || r.Name == queue.Default {
+		if r := &records[i]; r.Declared || r.Name == queue.Default || !r.Used.IsZero() { // A deleted queue can still have pods.
 			q := queueOf(r, pending[r.Name])
 			q.Blocked = amountsOf(blocked[r.Name])
 			list.Items = append(list.Items, q)

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 
@@ -187,7 +188,10 @@ func (a *API) priorityOf(q *v1.WhatIf) (int64, error) {
 		class := q.Members[i].Template.Spec.PriorityClassName
 		value, exists := a.Priority(class)
 		if !exists {
-			return 0, invalid("the PriorityClass %.64q does not exist; correct priorityClassName, or remove it", class)
+			return 0, &v1.Problem{
+				Title: fmt.Sprintf("the PriorityClass %.64q does not exist", class), Status: http.StatusBadRequest,
+				Detail: "correct priorityClassName, or remove it", Code: v1.UnknownPriorityClass,
+			}
 		}
 		if i == 0 || value > highest {
 			highest = value

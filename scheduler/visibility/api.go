@@ -174,6 +174,9 @@ func writeStatus(w http.ResponseWriter, p *explainv1.Problem) {
 	details := &metav1.StatusDetails{
 		Group: v1alpha1.GroupVersion.Group, Causes: []metav1.StatusCause{{Type: v1alpha1.Cure, Message: p.Detail}},
 	}
+	if p.Code != "" {
+		details.Causes = append(details.Causes, metav1.StatusCause{Type: v1alpha1.Code, Message: p.Code})
+	}
 	for _, choice := range p.Choices {
 		details.Causes = append(details.Causes, metav1.StatusCause{Type: v1alpha1.Choice, Message: choice})
 	}

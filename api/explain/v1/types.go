@@ -595,7 +595,12 @@ type Problem struct {
 	Leader string `json:"leader,omitempty"`
 	// Choices lists the matching gangs, as kind/name, if the requested name is ambiguous.
 	Choices []string `json:"choices,omitempty"`
+	// Code identifies some problems for programs.
+	Code string `json:"code,omitempty"`
 }
+
+// UnknownPriorityClass is the Problem.Code of a query whose pods name a PriorityClass that does not exist.
+const UnknownPriorityClass = "UnknownPriorityClass"
 
 // Error returns the title and the detail as one message.
 func (p *Problem) Error() string {

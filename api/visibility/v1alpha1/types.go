@@ -23,6 +23,8 @@ const (
 	Cure metav1.CauseType = "Cure"
 	// Choice is the cause that lists one match of an ambiguous gang name, as kind/name.
 	Choice metav1.CauseType = "Choice"
+	// Code is the cause whose message is the code of the problem, if it has one.
+	Code metav1.CauseType = "Code"
 )
 
 // Gang is a group of pods that start together. It is named after the object that represents it, such as the driver pod,

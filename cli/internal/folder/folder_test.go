@@ -105,6 +105,9 @@ func TestTheLimitCountsOnlyTheSelectedFiles(t *testing.T) {
 	if _, err := Read(dir, 5); err != nil {
 		t.Error(err)
 	}
+	if _, err := Read(dir, 4); err == nil {
+		t.Error("a folder that exceeds the limit by one byte is accepted")
+	}
 	// Reading this sparse file would take hours.
 	if err := os.Truncate(filepath.Join(dir, "a/b"), 1<<42); err != nil {
 		t.Fatal(err)

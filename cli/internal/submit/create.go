@@ -22,7 +22,8 @@ func (s *submission) createDirectly(ctx context.Context, conn *apiclient.Cluster
 	if err != nil {
 		return request.Result{}, err
 	}
-	expected := s.predict(ctx, r, scheduler.Name)
+	r.SchedulerName = scheduler.Name
+	expected := s.predict(ctx, r)
 	result, err := request.Create(ctx, workload.Objects{Cluster: conn}, r)
 	if meta.IsNoMatchError(err) {
 		err = workload.ErrMissingKind(r.Kind)

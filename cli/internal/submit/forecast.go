@@ -21,7 +21,7 @@ import (
 const maxForecasts, forecastTimeout = 4, time.Second
 
 // predict asks the scheduler whether a job would start, as Muster's server does. It returns nil if there is no answer.
-func (s *submission) predict(ctx context.Context, r *request.Submission, schedulerName string) *explainv1.Prediction {
+func (s *submission) predict(ctx context.Context, r *request.Submission) *explainv1.Prediction {
 	startsNext := r.Kind.Class == jobview.JobClass && !after.Holds(r.Object)
 	if r.DryRun || !startsNext || s.forecasts == maxForecasts {
 		return nil
@@ -31,7 +31,7 @@ func (s *submission) predict(ctx context.Context, r *request.Submission, schedul
 	defer cancel()
 	question, err := forecast.Question(new(r.Kind.Stored(r.Object.DeepCopy())), func(app *sparkv1beta2.SparkApplication) plan.Options {
 		set, _ := s.sparkDefaults(ctx, app) // completeSpark has reported the error.
-		return plan.Options{SchedulerName: schedulerName, Defaults: set}
+		return plan.Options{SchedulerName: r.SchedulerName, Defaults: set}
 	})
 	if err != nil || forecast.DeclareShares(&question) != nil {
 		return nil
@@ -41,7 +41,10 @@ func (s *submission) predict(ctx context.Context, r *request.Submission, schedul
 		return nil
 	}
 	scheduler.Retries = 0
-	expected, _ := scheduler.WhatIf(ctx, r.Object.GetNamespace(), question) // The forecast is optional.
+	expected, err := scheduler.WhatIf(ctx, r.Object.GetNamespace(), question)
+	if err != nil { // The forecast is optional.
+		return &explainv1.Prediction{Warnings: forecast.Mistakes(err)}
+	}
 	return expected
 }
 

@@ -1,13 +1,14 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -26,7 +27,7 @@ var ErrNoKinds = errors.New("the cluster has no CRD for this kind of job; instal
 // ErrMissingKind returns the error for a kind whose CRD the cluster lacks.
 func ErrMissingKind(k *jobview.Kind) error {
 	if k.External {
-		return fmt.Errorf("the cluster has no CRD for %s; ask an administrator to install its operator", k.API)
+		return fmt.Errorf("the cluster has no CRD for %s. Ask an administrator to install its operator", k.API)
 	}
 	return ErrNoKinds
 }
@@ -65,14 +66,11 @@ func FindJob(ctx context.Context, c *apiclient.Cluster, named string) (*Job, err
 
 func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, kinds []*jobview.Kind) (*Job, error) {
 	jobs, errs := make([]*Job, len(kinds)), make([]error, len(kinds))
-	var group errgroup.Group
+	var group sync.WaitGroup
 	for i, k := range kinds {
-		group.Go(func() error {
-			jobs[i], errs[i] = Get(ctx, c, k, name)
-			return nil
-		})
+		group.Go(func() { jobs[i], errs[i] = Get(ctx, c, k, name) })
 	}
-	_ = group.Wait() // The errors are in errs.
+	group.Wait()
 	jobs = slices.DeleteFunc(jobs, func(j *Job) bool { return j == nil })
 	if whole := slices.DeleteFunc(slices.Clone(jobs), func(j *Job) bool { return jobview.IsPartOfJob(j.Object) }); len(whole) > 0 {
 		jobs = whole
@@ -199,23 +197,25 @@ func IsOptional(k *jobview.Kind, err error) bool {
 // JobsIn lists the jobs in a namespace, or in all namespaces if namespace is empty.
 func JobsIn(ctx context.Context, c *apiclient.Cluster, namespace string) ([]Job, error) {
 	found, missing := make([][]Job, len(jobview.Jobs)), make([]bool, len(jobview.Jobs))
-	group, ctx := errgroup.WithContext(ctx)
+	errs := make([]error, len(jobview.Jobs))
+	var group sync.WaitGroup
 	for i, k := range jobview.Jobs {
-		group.Go(func() error {
+		group.Go(func() {
 			l := k.List()
 			err := c.List(ctx, l, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: k.Selector()})
 			if missing[i] = k.IsBuiltIn() || meta.IsNoMatchError(err); IsOptional(k, err) {
-				return nil
+				return
 			}
 			for n := range l.Items {
 				if k.IsChosen(&l.Items[n]) {
 					found[i] = append(found[i], FromObject(k, &l.Items[n]))
 				}
 			}
-			return err
+			errs[i] = err
 		})
 	}
-	if err := group.Wait(); err != nil {
+	group.Wait()
+	if err := cmp.Or(errs...); err != nil { // The order of the kinds decides, so that the same problem always gives the same error.
 		return nil, err
 	}
 	all := slices.Concat(found...)

@@ -37,7 +37,7 @@ const (
 	ReservedAddress = v1alpha1.Prefix + "reserved-address"
 	// UnusedSince records on an IPReservation when its LightVM was found to be missing, in RFC 3339 format.
 	UnusedSince = v1alpha1.Prefix + "unused-since"
-	// LastFailure records the last pod failure on a Job, a JobSet or a TFJob, for failed pods that Kubernetes deletes.
+	// LastFailure records the last pod failure on a job, for failed pods that Kubernetes deletes.
 	LastFailure = v1alpha1.Prefix + "last-failure"
 	// Incomplete records on a job, as JSON, that its controller counts an evicted pod as succeeded.
 	Incomplete = v1alpha1.Prefix + "incomplete"
@@ -55,6 +55,8 @@ const (
 	Restarting = v1alpha1.Prefix + "restarting"
 	// CheckedGeneration records on a pre-pull pod the generation of the SparkApplication whose edit it checks.
 	CheckedGeneration = v1alpha1.Prefix + "checked-generation"
+	// InteractiveLabel is a label on the pod of an interactive job, whose container runs no program of the user.
+	InteractiveLabel = v1alpha1.Prefix + "interactive"
 	// RerunLabel is a label on retries and on manual runs of schedules, so that the operators can list only these jobs.
 	RerunLabel = v1alpha1.Prefix + "rerun"
 )

@@ -71,6 +71,7 @@ const (
 	MaxWaitExceeded  Code = "MaxWaitExceeded"
 	StartTimeout     Code = "StartTimeout"
 	DiskFull         Code = "DiskFull"
+	Abandoned        Code = "Abandoned"
 
 	SparkContextStopped Code = "SparkContextStopped"
 )
@@ -128,6 +129,7 @@ var All = []Info{
 	{PodsFailed, ReasonStarting, ReasonProgramFailed, false, "Its pods failed, and no longer exist."},
 	{Evicted, ReasonStarting, ReasonEndedByCluster, false, "A pod was evicted, preempted or deleted, or its node was lost."},
 	{DeadlineExceeded, ReasonStarting, ReasonDeadlineExceeded, false, "It ran longer than its time limit."},
+	{Abandoned, ReasonStarting, ReasonDeadlineExceeded, false, "It was interactive, and its client stayed disconnected."},
 	{DependencyFailed, ReasonStarting, ReasonDependencyFailed, false, "A job that it waited for failed or was cancelled."},
 	{MaxWaitExceeded, ReasonStarting, ReasonNotStartedInTime, false, "It waited longer than `muster.sh/max-wait`."},
 	{Superseded, ReasonStarting, ReasonNotStartedInTime, false, "It waited until its schedule or Airflow created a newer run."},

@@ -92,3 +92,11 @@ func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) cor
 	}
 	return *template
 }
+
+// Mistakes returns the mistakes in a job that the error of its what-if query reveals.
+func Mistakes(err error) []string {
+	if refused, ok := errors.AsType[*explainv1.Problem](err); ok && refused.Code == explainv1.UnknownPriorityClass {
+		return []string{refused.Error()}
+	}
+	return nil
+}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"io"
 	"iter"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -110,7 +111,7 @@ func (m *Message) Error() string {
 	if m.Fix == "" {
 		return m.Text
 	}
-	return m.Text + "; " + m.Fix
+	return m.Text + ". " + strings.ToUpper(m.Fix[:1]) + m.Fix[1:]
 }
 
 const enableStore = "for complete logs, use \"muster login\" on a cluster with the chart value logs.enabled"

@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/nodeeviction"
@@ -280,6 +281,9 @@ func (s *PodStatus) inspectContainers(pod *corev1.Pod, main string) {
 	}
 }
 
+// AbandonedExitCode is the exit code of an interactive job that has lost its client.
+const AbandonedExitCode = 124
+
 // inspectFailure records the last failure of a container.
 func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, end *corev1.ContainerStateTerminated, isMain bool) {
 	s.OOMKilled, s.LastError = podexit.KindOf(end) == podexit.OutOfMemory, strings.TrimRight(logtail.In(end.Message), ".")
@@ -306,6 +310,8 @@ func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, e
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled). It has no limit, so its node ran out", subject)
 	case podexit.KindOf(end) == podexit.CannotStart:
 		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, Excerpt(podexit.StartFailure(end.Message)))
+	case end.ExitCode == AbandonedExitCode && pod.Labels[bookkeeping.InteractiveLabel] != "":
+		s.set(cause.Abandoned, "%s was ended%s", subject, withColon(s.LastError))
 	case restarts:
 		s.set(cause.CrashLoop, "%s keeps failing, last with exit code %d%s", subject, end.ExitCode, withColon(s.LastError))
 	default:

@@ -154,6 +154,10 @@ func (j *Job) whyFailed(seen *Observed) Finding {
 		}
 		failed := func(p *PodStatus) bool { return p.Cause.IsFailure() && (!p.lost || !j.survivedLosses) }
 		if pod := first(seen.Pods, failed); pod != nil {
+			isCause := func(p *PodStatus) bool { return p.Cause == cause.OOMKilled && p.since.Sub(pod.since) < oomDelay }
+			if pod.Cause == cause.ProgramFailed && j.gangSize > 1 {
+				pod = cmp.Or(first(seen.Pods, isCause), pod)
+			}
 			if j.survivedLosses { // The Job's message only repeats the pod and its exit code.
 				detail = ""
 			}
@@ -168,6 +172,9 @@ func (j *Job) whyFailed(seen *Observed) Finding {
 	}
 	return Finding{cmp.Or(j.Cause, cause.InvalidSetting), j.Message}
 }
+
+// oomDelay is how much later than its peers a worker can end whose process was killed for lack of memory.
+const oomDelay = 15 * time.Second
 
 // maxReplacementDelay is the Job controller's longest back-off, plus time for the lost pods to terminate.
 const maxReplacementDelay = 12 * time.Minute

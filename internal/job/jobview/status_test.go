@@ -363,6 +363,10 @@ func TestMessagesNameTheCause(t *testing.T) {
 		{"metadata: {annotations: {muster.sh/time-limit: 1m, " + v1alpha1.TimeLimitStateAnnotation + ": '{}'}}, " + deadline, "", "time limit of 1m"},
 		{"spec: {}", "{metadata: {namespace: a}, spec: {volumes: [{persistentVolumeClaim: {claimName: lab-home}}]}, status: {conditions: [{type: " +
 			string(v1alpha1.VerdictPodCondition) + ", reason: VolumeUnavailable}]}}", "pvc lab-home -n a"},
+		{"spec: {template: {metadata: {annotations: {muster.sh/gang-members: '2'}}}}, " + condition("Failed", "reason: BackoffLimitExceeded"),
+			`{metadata: {name: a}, status: {phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 1}}}]}},
+			{metadata: {name: b}, status: {phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 137, reason: OOMKilled}}}]}}`,
+			"pod b ran out of memory"},
 		{"spec: {}", "{metadata: {uid: p}, spec: {nodeName: node}}", "no addresses left"},
 		{"spec: {}", `{spec: {schedulingGates: [{name: example.com/gate}]},
   status: {conditions: [{type: PodScheduled, status: "False", reason: SchedulingGated, message: blocked}]}}`, "example.com/gate"},
@@ -415,6 +419,15 @@ func TestMoreUrgentCausesAndDependencies(t *testing.T) {
 		j := jobview.BatchJob.Stored(manifest(t, jobview.BatchJob, c.object))
 		if s := j.Status(jobview.Observed{Pods: podsOf(t, jobview.BatchJob, c.pods)}); s.Reason != c.reason || s.Cause != c.cause || s.NeedsAction != (c.cause != "") {
 			t.Errorf("{%s} with the pods [%s] has the status %+v", c.object, c.pods, s)
+		}
+	}
+}
+
+func TestOnlyAnInteractiveJobIsAbandoned(t *testing.T) {
+	const status = "status: {phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 124}}}]}}"
+	for labels, want := range map[string]cause.Code{"muster.sh/interactive: 'true'": cause.Abandoned, "": cause.ProgramFailed} {
+		if got := podsOf(t, jobview.BatchJob, "{metadata: {labels: {"+labels+"}}, "+status)[0].Cause; got != want {
+			t.Errorf("with the labels %q, the cause is %s, want %s", labels, got, want)
 		}
 	}
 }

@@ -35,6 +35,8 @@ type Submission struct {
 	Kind *jobview.Kind
 	// Object is the manifest. Create replaces its content with the stored object.
 	Object *unstructured.Unstructured
+	// SchedulerName is the name of Muster's scheduler, if it is known.
+	SchedulerName string
 	// Replace allows the name to be taken: a schedule is updated, and a finished job is deleted first.
 	Replace, DryRun bool
 	// Update, together with Replace, edits an unfinished SparkApplication that has the name.

@@ -24,12 +24,10 @@ import (
 func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []string) {
 	job := r.Kind.Stored(r.Object)
 	for _, set := range job.PodSets() {
-		isLent := podclass.WantsLent(r.Object.GetLabels()) || podclass.WantsLent(set.Template.Labels)
-		if isLent && !slices.ContainsFunc(set.Template.Spec.Containers, requestsMemory) {
-			warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
-		}
+		warnings = append(warnings, r.podWarnings(&set.Template)...)
 	}
-	warnings = append(warnings, metadataWarnings(r.Object)...)
+	slices.Sort(warnings)
+	warnings = append(slices.Compact(warnings), metadataWarnings(r.Object)...)
 	if invalid := job.InvalidAnnotations(); invalid != "" {
 		warnings = append(warnings, invalid)
 	}
@@ -45,6 +43,23 @@ func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []
 		if isMissing(ctx, objects, r.Object.GetNamespace(), ref) {
 			warnings = append(warnings, fmt.Sprintf("each run waits for %s, but no job or schedule has that name yet", ref))
 		}
+	}
+	return warnings
+}
+
+// podWarnings describes the settings of a pod template that keep the scheduler from doing its work.
+func (r *Submission) podWarnings(pod *corev1.PodTemplateSpec) (warnings []string) {
+	isLent := podclass.WantsLent(r.Object.GetLabels()) || podclass.WantsLent(pod.Labels)
+	if isLent && !slices.ContainsFunc(pod.Spec.Containers, requestsMemory) {
+		warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
+	}
+	if pod.Spec.NodeName != "" {
+		warnings = append(warnings, "the pods set nodeName, so they do not wait in the queue, and the cluster may refuse them; use a nodeSelector")
+	}
+	const alias = "volcano" // the scheduler's second name with replaceVolcano
+	if name := pod.Spec.SchedulerName; r.SchedulerName != "" && !slices.Contains([]string{"", r.SchedulerName, alias}, name) {
+		warnings = append(warnings, fmt.Sprintf("the pods name the scheduler %.64q, not %q, so they may get no queue and no gang; "+
+			"check schedulerName", name, r.SchedulerName))
 	}
 	return warnings
 }

@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 )
 
@@ -23,6 +25,21 @@ func TestMisplacedAndMistypedSettingsGetAWarning(t *testing.T) {
 		}
 		if got := strings.Join(metadataWarnings(&o), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", metadata, got, want)
+		}
+	}
+}
+
+func TestPodsThatBypassTheSchedulerGetAWarning(t *testing.T) {
+	r := &Submission{Object: &unstructured.Unstructured{}, SchedulerName: "batch"}
+	for spec, want := range map[string]string{
+		"nodeName: a": "use a nodeSelector", "schedulerName: other": `"other", not "batch"`, "schedulerName: batch": "", "{}": "",
+	} {
+		var pod corev1.PodTemplateSpec
+		if err := yaml.Unmarshal([]byte(spec), &pod.Spec); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(r.podWarnings(&pod), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", spec, got, want)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/manifest"
 	"muster.sh/muster/internal/job/request"
@@ -62,6 +63,7 @@ func (s *Script) wrap(template *corev1.PodTemplateSpec) (*jobview.Kind, any) {
 	}
 	if s.Interactive { // The shell cannot continue in a new pod.
 		meta.Annotations = map[string]string{v1alpha1.InfrastructureRetriesAnnotation: "0"}
+		metav1.SetMetaDataLabel(&template.ObjectMeta, bookkeeping.InteractiveLabel, "true")
 	}
 	gang := &template.ObjectMeta // the object that declares the gang
 	if s.Framework == TensorFlow {

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/notebook/notebookpod"
 	"muster.sh/muster/internal/notebook/notebookspec"
@@ -27,6 +28,8 @@ const (
 	torchPort, coordinatorPort = "29500", "29499"
 	// Release is the byte with which a client ends an interactive job, as input of the helper's command keep-alive.
 	Release byte = 'q'
+	// AbandonedExitCode is the exit code of an interactive job without a client.
+	AbandonedExitCode = jobview.AbandonedExitCode
 	// abandonedAfter is how long an interactive job runs without a client.
 	abandonedAfter = "10m"
 )

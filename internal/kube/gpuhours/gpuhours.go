@@ -1,4 +1,4 @@
-// Package gpuhours defines the ConfigMap in which muster-api tells the scheduler how many GPU hours the queues have used. Budgets
+// Package gpuhours defines the ConfigMap in which muster-api reports the GPU hours of the queues to the scheduler. Budgets
 // and usage reports therefore have the same figures.
 package gpuhours
 

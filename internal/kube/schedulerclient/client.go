@@ -216,6 +216,8 @@ func problemOf(status *metav1.Status) *explainv1.Problem {
 		switch {
 		case cause.Type == v1alpha1.Cure:
 			problem = &explainv1.Problem{Title: status.Message, Status: int(status.Code)}
+		case cause.Type == v1alpha1.Code && problem != nil:
+			problem.Code = cause.Message
 		case cause.Type == v1alpha1.Choice && problem != nil:
 			problem.Choices = append(problem.Choices, cause.Message)
 		}

@@ -209,6 +209,9 @@ func current(ms *v1alpha1.Microservice, v *Version, wanted int32, seen *Observed
 		}
 	}
 	reason, why := whyNotProven(seen.only(stable, v.Number), v.Number)
+	if wanted == 0 {
+		return no(reason, fmt.Sprintf("version %d is being applied; the service is scaled to zero", v.Number))
+	}
 	return no(reason, fmt.Sprintf("version %d: %s created: %s", v.Number, count(min(updated, wanted), wanted), why))
 }
 

@@ -97,7 +97,7 @@ test('a form explains a size, and shows an error about a field that it lacks', a
 })
 
 test('a job that has succeeded shows no progress', async ({ page }) => {
-  const job = { ...common, id: 'sweep', name: 'sweep', kind: 'Job', state: 'Succeeded', progress: 'pods 2/2', created }
+  const job = { ...common, id: 'sweep', name: 'sweep', kind: 'Job', state: 'Succeeded', progress: '2/2 pods done', created }
   await fakeAPI(page, { '/v1/jobs': { items: [job] } })
   await page.goto('/console/jobs')
   await expect(page.getByRole('row', { name: 'sweep' })).toContainText('Succeeded')
