@@ -175,8 +175,8 @@ func (a *API) workload(ctx context.Context, namespace, named string) (*jobview.J
 func (a *API) with(ctx context.Context, id string, operation func(*v1alpha1.AlertRule) error) (*response[AlertRule], error) {
 	missing := problem.New(http.StatusNotFound, fmt.Sprintf("alert rule %q does not exist, or you do not have permission to see it", id),
 		"Use an id from GET "+path+".")
-	namespace, name, _ := strings.Cut(id, ".")
-	if namespace == "" || name == "" {
+	namespace, name, isValid := server.SplitID(id)
+	if !isValid {
 		return nil, missing
 	}
 	rule := &v1alpha1.AlertRule{}

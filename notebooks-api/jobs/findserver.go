@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,12 +12,13 @@ import (
 
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/problem"
+	"muster.sh/muster/notebooks-api/server"
 )
 
 // FindServer returns the notebook, service or VM with the ID NAMESPACE.NAME. The client must act as the caller. An object
 // that the caller may not see gets the same error as a missing object.
 func FindServer(ctx context.Context, objects dynamic.Interface, kind *jobview.Kind, noun, id string) (*unstructured.Unstructured, error) {
-	if namespace, name, _ := strings.Cut(id, "."); namespace != "" && name != "" && !strings.ContainsAny(id, "/%") {
+	if namespace, name, isValid := server.SplitID(id); isValid {
 		o, err := objects.Resource(kind.Resource()).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
 		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
 			return o, problem.Of(err)

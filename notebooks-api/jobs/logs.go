@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"reflect"
 	"strconv"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	batchv1 "k8s.io/api/batch/v1"
@@ -107,8 +106,8 @@ func (a *API) readLog(ctx context.Context, r *LogRequest) (*huma.StreamResponse,
 }
 
 func (a *API) readServerLog(ctx context.Context, kind *jobview.Kind, r *ServerLogRequest) (*huma.StreamResponse, error) {
-	namespace, name, found := strings.Cut(r.ID, ".")
-	if !found || namespace == "" || name == "" {
+	namespace, name, isValid := server.SplitID(r.ID)
+	if !isValid {
 		return nil, problem.New(http.StatusNotFound, fmt.Sprintf("invalid ID %q", r.ID), "Use the form NAMESPACE.NAME.")
 	}
 	o, err := a.objects.Resource(kind.Resource()).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})

@@ -9,7 +9,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -125,8 +124,8 @@ func (a *API) find(ctx context.Context, kind *jobview.Kind, id string) (*workloa
 		}
 		return jobWorkload(job), a.authorize(ctx, job.Namespace)
 	}
-	namespace, name, _ := strings.Cut(id, ".")
-	if namespace == "" || name == "" {
+	namespace, name, isValid := server.SplitID(id)
+	if !isValid {
 		return nil, problem.New(http.StatusNotFound, fmt.Sprintf("invalid ID %q", id), "Use the form NAMESPACE.NAME.")
 	}
 	o, err := a.objects.Resource(kind.Resource()).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})

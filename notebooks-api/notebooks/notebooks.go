@@ -136,8 +136,8 @@ func (a *API) in(namespace string) dynamic.ResourceInterface {
 
 // find returns the Notebook with the given ID.
 func (a *API) find(ctx context.Context, id string) (*v1alpha1.Notebook, error) {
-	namespace, name, _ := strings.Cut(id, ".")
-	if namespace == "" || name == "" {
+	namespace, name, isValid := server.SplitID(id)
+	if !isValid {
 		return nil, notFound(id)
 	}
 	o, err := a.in(namespace).Get(ctx, name, metav1.GetOptions{})

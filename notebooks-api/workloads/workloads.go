@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	appsv1 "k8s.io/api/apps/v1"
@@ -122,7 +121,7 @@ func (i *Identity) metadata(ctx context.Context) metav1.ObjectMeta {
 
 // find reads a workload. A workload that the caller may not see gets the same response as a missing one.
 func (a *API) find(ctx context.Context, in collection, r *ObjectRequest, into client.Object) error {
-	if namespace, name, _ := strings.Cut(r.ID, "."); namespace != "" && name != "" {
+	if namespace, name, isValid := server.SplitID(r.ID); isValid {
 		err := a.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, into)
 		isOther := err == nil && r.UID != "" && r.UID != string(into.GetUID())
 		if !isOther && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {

@@ -98,8 +98,8 @@ func notFound(id string) error {
 
 // find returns the session with the given ID.
 func (a *API) find(ctx context.Context, id string) (*sparkv1alpha1.SparkConnect, error) {
-	namespace, name, _ := strings.Cut(id, ".")
-	if namespace == "" || name == "" {
+	namespace, name, isValid := server.SplitID(id)
+	if !isValid {
 		return nil, notFound(id)
 	}
 	o, err := a.objects.Resource(resource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
