@@ -27,6 +27,7 @@ import (
 	"muster.sh/muster/cli/internal/session"
 	"muster.sh/muster/cli/internal/submit"
 	"muster.sh/muster/cli/internal/vms"
+	"muster.sh/muster/cli/internal/windows"
 	"muster.sh/muster/internal/input/subcommand"
 	"muster.sh/muster/internal/version"
 )
@@ -69,6 +70,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	addGroup(root, "Inspect capacity",
 		cluster.NewQueuesCommand(c), cluster.NewTopCommand(c), cluster.NewUsageCommand(c), cluster.NewNodesCommand(c),
 		cluster.NewFlavorsCommand(c), explain.NewWhatIfCommand(c))
+	addGroup(root, "Plan maintenance and reservations", windows.NewDrainCommand(c), windows.NewCommand(c))
 	addGroup(root, "Connect and troubleshoot",
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c))

@@ -40,12 +40,13 @@ var rules = map[string]rule{
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking preemption"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
-	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpupacking"},
+	"window":     {pure: true, knows: "gang cluster booking"},
+	"core":       {pure: true, knows: "window ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpupacking"},
 	"journal":    {pure: true, knows: "resource core"},
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
-	"explain": {knows: "ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity internal/input/timespan"},
-	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/gpuhours internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podcharge internal/pod/podclass", objects: true},
+	"explain": {knows: "window ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity internal/input/timespan"},
+	"source":  {knows: "window internal/job/timetable ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/gpuhours internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podcharge internal/pod/podclass", objects: true},
 	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podcharge internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
@@ -59,7 +60,7 @@ var rules = map[string]rule{
 
 	// Test builders, next to the packages that they support.
 	"gang/gangtest": {pure: true, knows: "resource gang"},
-	"core/coretest": {pure: true, knows: "ordered resource numa gang gang/gangtest cluster preemption queue core internal/gpupacking"},
+	"core/coretest": {pure: true, knows: "window ordered resource numa gang gang/gangtest cluster preemption queue core internal/gpupacking"},
 }
 
 // impure lists the standard packages that pure packages must not import. Pure packages only receive events and return

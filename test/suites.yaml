@@ -207,6 +207,14 @@ suites:
     tests:
       test/platform/api: [TestAnAlertFiresAndResolvesOnARealNode]
 
+  - name: idle-gpus
+    about: the release of idle GPUs, with a real metrics store
+    covers: [operators/idlegpus]
+    tools: [victoria-metrics]
+    tests:
+      operators/idlegpus: [TestOnlyGPUsThatAreKnownToBeIdleAreReleased]
+      test/scheduler/queues: [TestIdleGPUsGoToAWaitingJob]
+
   - name: notebooks
     about: notebooks and kernels with a real JupyterLab
     covers: [api/v1alpha1, operators/notebook, agents/notebook, agents/kernel, notebooks-api/notebooks, cmd/muster-notebook]

@@ -26,7 +26,7 @@ var annotations = []string{
 	SubmittedByAnnotation, SucceededAnnotation, SucceededIndexesAnnotation, SuspendAnnotation, TimeLimitAnnotation,
 	TimeLimitStateAnnotation, UnreadableAnnotation, QueueClassAnnotation, QueueLentCapacityAnnotation, SysctlsAnnotation,
 	StartTogetherAnnotation, QueueMaxRunningAnnotation, QueueMaxPerUserAnnotation, QueueUserTurnsAnnotation,
-	QueueUsageHalfLifeAnnotation, QueueBudgetAnnotation,
+	QueueUsageHalfLifeAnnotation, QueueBudgetAnnotation, QueueIdleGPUTimeoutAnnotation, QueueIdleGPUActionAnnotation,
 }
 
 // OfRuns lists the annotations that a schedule copies to each job that it creates.

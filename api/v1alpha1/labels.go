@@ -198,6 +198,15 @@ const (
 	//
 	// Set on: Queue.
 	QueueBudgetAnnotation = "muster.sh/gpu-hours-per-month"
+	// QueueIdleGPUTimeoutAnnotation is the time for which all GPUs of a job or a notebook may be idle while a gang waits for them, such
+	// as "2h". The workload then gets a warning, and is suspended. Descendants inherit the value, and "0" turns it off.
+	//
+	// Set on: Queue.
+	QueueIdleGPUTimeoutAnnotation = "muster.sh/idle-gpu-timeout"
+	// QueueIdleGPUActionAnnotation is the action on workloads with idle GPUs: "suspend", the default, or "report" for a warning only.
+	//
+	// Set on: Queue.
+	QueueIdleGPUActionAnnotation = "muster.sh/idle-gpu-action"
 	// QueueMaxNonPreemptibleAnnotation limits the total capacity of non-preemptible gangs in the queue and its
 	// descendants, such as "cpu=10, memory=40Gi". The queue's fair share is also a limit. If neither the queue nor an
 	// ancestor has this annotation, all gangs are preemptible.

@@ -22,6 +22,7 @@ var (
 	AlertRuleResource       = GroupVersion.WithResource("alertrules")
 	ImagePullResource       = GroupVersion.WithResource("imagepulls")
 	FlavorResource          = GroupVersion.WithResource("flavors")
+	NodeWindowResource      = GroupVersion.WithResource("nodewindows")
 	ColocationStateResource = GroupVersion.WithResource("colocationstates")
 )
 
@@ -31,6 +32,7 @@ var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error 
 	scheme.AddKnownTypes(GroupVersion, &Microservice{}, &MicroserviceList{}, &LightVM{}, &LightVMList{})
 	scheme.AddKnownTypes(GroupVersion, &IPPool{}, &IPPoolList{}, &IPReservation{}, &IPReservationList{}, &AlertRule{}, &AlertRuleList{})
 	scheme.AddKnownTypes(GroupVersion, &ImagePull{}, &ImagePullList{}, &ColocationState{}, &ColocationStateList{}, &Flavor{}, &FlavorList{})
+	scheme.AddKnownTypes(GroupVersion, &NodeWindow{}, &NodeWindowList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 })

@@ -42,6 +42,7 @@ the API server's audit log and the CPU time of every process.`,
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
 		flavors.NewCommand(),
+		waits.NewMaintenanceCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
 		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand(), badnodes.NewCommand(), sparkjobs.NewCommand())
 	return root

@@ -18,7 +18,7 @@ var crdFiles embed.FS
 // CustomResourceDefinitions returns the CRDs that are installed with the scheduler.
 func CustomResourceDefinitions() []*apiextensions.CustomResourceDefinition {
 	return readDefinitions("muster.sh_reservations", "scheduling.volcano.sh_queues", "muster.sh_ippools", "muster.sh_ipreservations",
-		"muster.sh_imagepulls", "muster.sh_colocationstates", "muster.sh_flavors")
+		"muster.sh_imagepulls", "muster.sh_colocationstates", "muster.sh_flavors", "muster.sh_nodewindows")
 }
 
 // JobDefinitions returns the CRDs of the workloads that muster-operators runs, and of their AlertRules.

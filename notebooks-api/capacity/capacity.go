@@ -31,7 +31,7 @@ func New(scheduler *schedulerclient.Client, access *auth.Access, store *history.
 	return &API{scheduler: scheduler, access: access, store: store}
 }
 
-// Register adds the node and load routes to api.
+// Register adds the node, load and window routes to api.
 func (a *API) Register(api huma.API) {
 	errors := problem.Statuses(403)
 	huma.Register(api, huma.Operation{
@@ -43,6 +43,22 @@ func (a *API) Register(api huma.API) {
 		OperationID: "get-load", Method: http.MethodGet, Path: "/v1/load", Tags: []string{"pool"},
 		Summary: "Get the cluster's utilization during the last day, by queue and by job kind", Errors: errors,
 	}, a.load)
+	huma.Register(api, huma.Operation{
+		OperationID: "list-windows", Method: http.MethodGet, Path: "/v1/windows", Tags: []string{"pool"},
+		Summary:     "List maintenance windows, advance reservations and booked starts",
+		Description: "Bookings in namespaces where you may not list pods have no name.", Errors: errors,
+	}, a.windows)
+}
+
+// Windows is the response that lists all windows.
+type Windows struct{ Body explainv1.WindowList }
+
+func (a *API) windows(ctx context.Context, _ *struct{}) (*Windows, error) {
+	list, err := a.scheduler.Windows(ctx)
+	if err != nil {
+		return nil, problem.Of(err)
+	}
+	return &Windows{*list}, nil
 }
 
 // NodesRequest selects a page of nodes.

@@ -47,6 +47,7 @@ func New(config *rest.Config, client *http.Client) (*API, error) {
 	readable := map[string]bool{
 		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true, "muster.sh/alertrules": true, "muster.sh/flavors": true,
 		v1alpha1.GroupVersion.Group + "/gangs": true, v1alpha1.GroupVersion.Group + "/queues": true, v1alpha1.GroupVersion.Group + "/nodes": true,
+		v1alpha1.GroupVersion.Group + "/windows": true,
 	}
 	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {
 		readable[resource] = true

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -13,6 +14,7 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/operators/alerts"
+	"muster.sh/muster/operators/idlegpus"
 	"muster.sh/muster/operators/lifecycle"
 	"muster.sh/muster/operators/lightvm"
 	"muster.sh/muster/operators/microservice"
@@ -40,7 +42,9 @@ var controllers = map[config.Controller]func(ctrl.Manager, *config.OperatorsConf
 	config.TensorFlowController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		return tensorflow.AddToManager(mgr, c.TensorFlow, c.Namespaces)
 	},
-	config.LifecycleController: lifecycle.AddToManager,
+	config.LifecycleController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
+		return errors.Join(lifecycle.AddToManager(mgr, c), idlegpus.AddToManager(mgr, c))
+	},
 	config.NotebookController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		return notebook.AddToManager(mgr, &c.Notebooks, c.Namespaces)
 	},

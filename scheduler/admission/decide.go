@@ -41,6 +41,8 @@ type Job struct {
 	Admitted bool
 	// Failed lists the nodes on which the job's pods have failed. They are used only if no other nodes fit.
 	Failed []string
+	// Avoided, if set, selects more such nodes.
+	Avoided func(node string) bool
 }
 
 // Obstacle is the reason why a job cannot start now.
@@ -82,6 +84,12 @@ func (j *Job) Plan(book *ledger.Book, r planner.Request) (shares []planner.Share
 			}
 		}
 		shares, v = planner.Plan(view, r)
+		if j.Avoided != nil && slices.ContainsFunc(shares, func(s planner.Share) bool { return j.Avoided(s.Node) }) {
+			r.Unexplained = true
+			if others, lacks := planner.Plan(view, r.Excluding(j.Avoided)); lacks.Code == "" {
+				shares = others
+			}
+		}
 	})
 	return shares, v
 }

@@ -64,6 +64,16 @@ type Booking struct {
 // If the planner cannot solve the request exactly, the result can be later than the true earliest time, but the request
 // always fits at the returned time.
 func (f *Future) Earliest(r planner.Request) (Booking, bool) {
+	for { // Nodes only close over time, so each round excludes more of them.
+		b, found := f.earliest(r)
+		if r = r.At(b.At); !found || r.Closed == nil || !slices.ContainsFunc(b.On, r.Closed) {
+			return b, found
+		}
+	}
+}
+
+// earliest is like Earliest, but assumes that no more nodes close.
+func (f *Future) earliest(r planner.Request) (Booking, bool) {
 	var shares []planner.Share
 	fits := func(ended int) bool {
 		found, v := planner.Plan(f.after(ended).View(), r)
@@ -170,7 +180,7 @@ func (b *Booking) IsOn(node string) bool {
 func (f *Future) Keeps(b *Booking, r planner.Request, held []ledger.Slot) bool {
 	txn := f.after(f.endedBy(b.At))
 	txn.Hold(held...)
-	if !r.MinFree.IsZero() {
+	if r = r.At(b.At); !r.MinFree.IsZero() {
 		_, v := planner.Plan(txn.View(), r)
 		return v.Code == ""
 	}

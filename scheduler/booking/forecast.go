@@ -97,6 +97,9 @@ func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) {
 	if !f.findEarlier(r, o) {
 		f.Known, f.Awaited, f.WhyUnknown = false, nil, "jobs that go before it need these nodes"
 		future := f.Future(o)
+		if r.ClosedAt != nil {
+			f.WhyUnknown += ", or a window begins before they are free"
+		}
 		if f.Booking, _ = future.Earliest(r); f.Found {
 			f.avoidGuesses(r, *future)
 			f.awaitEnds(o.Now)

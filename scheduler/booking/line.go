@@ -28,7 +28,7 @@ func (f *Future) Suppose(c *Coming, from time.Time) (time.Time, bool) {
 	if at.Before(from) {
 		at = from
 	}
-	shares, v := planner.Plan(f.after(f.endedBy(at)).View(), c.Request)
+	shares, v := planner.Plan(f.after(f.endedBy(at)).View(), c.Request.At(at))
 	if v.Code != "" {
 		return at, false
 	}

@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // crowd is a cluster in which gangs of many queues run and many more gangs wait.
@@ -133,9 +134,25 @@ func withPolicies(queues []queue.Spec) []queue.Spec {
 	for i := range queues {
 		q := &queues[i]
 		q.MaxRunning, q.MaxPerUser, q.UserTurns = 6, queue.LimitsOf(map[string]int64{gpus: 32}), new(true)
-		q.UsageHalfLife, q.Budget = 7*24*time.Hour, 1000
+		q.UsageHalfLife, q.Budget, q.IdleGPUTimeout = 7*24*time.Hour, 1000, new(time.Hour)
 	}
 	return queues
+}
+
+// addWindows adds 100 windows of five nodes each, one every six hours. The first four are within their lead time, and every other
+// window is a reservation.
+func (c *crowd) addWindows() {
+	all := make([]window.Window, 100)
+	for i := range all {
+		w := &all[i]
+		*w = window.Window{Name: fmt.Sprint(i), State: window.Upcoming, Start: c.now.Add(time.Duration(6*i+3) * time.Hour), Lead: 24 * time.Hour}
+		w.End, w.Nodes = w.Start.Add(time.Hour), []gang.Requirement{{Key: "metadata.name", Field: true, Operator: gang.In}}
+		for k := range 5 {
+			w.Nodes[0].Values = append(w.Nodes[0].Values, fmt.Sprintf("n%05d", 100*k+i))
+		}
+		w.Queues = c.queues[i : i+i%2]
+	}
+	c.send(core.WindowsSet{Windows: all})
 }
 
 // deepQueues returns three levels of queues: departments, teams and the teams' queues.
@@ -171,6 +188,9 @@ func BenchmarkAdmission(tb *testing.B) {
 	} {
 		tb.Run(c.name, func(tb *testing.B) {
 			crowd := newCrowd(10_000, c.queues, c.each, c.quota)
+			if c.queues[0].MaxRunning > 0 {
+				crowd.addWindows()
+			}
 			var took, slowest time.Duration
 			steps, ended, running := 0, 0, len(crowd.open)
 			for tb.Loop() {

@@ -41,6 +41,7 @@ func (m *Machine) classOf(g *group) admission.Class {
 // jobOf describes the start of the needed members.
 func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 	j := &admission.Job{Preempts: g.preempts != nil, Kept: keptSlots(m.book, g.preempts), Failed: m.failures.nodesToAvoid(g)}
+	j.Avoided = g.avoidedForWindows()
 	if j.Admitted = g.replacesAdmitted(); len(m.holds.All()) == 0 { // Only holds need the other fields, which are expensive.
 		j.Gang, j.Queue, j.Request, j.Demand = g.decl.ID, g.queueName(), r.Request, g.demand(n)
 		return j
@@ -72,12 +73,15 @@ type kind = unique.Handle[string]
 type kinds struct {
 	// request is equal for gangs of a queue that need the same capacity and quota. run also requires the same expected runtime.
 	request, run kind
+	// until is the time at which another window closes to the gang, or zero.
+	until time.Time
 }
 
 func (g *group) kinds() *kinds {
-	if d := &g.decl; g.checks.kinds == nil {
+	if d, k := &g.decl, g.checks.kinds; k == nil || !k.until.IsZero() && !k.until.After(g.now) {
 		e := g.queueEntry()
-		key := fmt.Appendln(nil, e.Queue, e.Priority, g.topPriority().NeverPreempts, d.Flavors, d.MinResources, d.NonPreemptible, d.Topology)
+		key, until := g.windowKey()
+		key = fmt.Appendln(key, e.Queue, e.Priority, g.topPriority().NeverPreempts, d.Flavors, d.MinResources, d.NonPreemptible, d.Topology)
 		wants, keys := g.wants(g.need())
 		for i := range wants {
 			role, _ := d.Role(wants[i].Role)
@@ -86,6 +90,7 @@ func (g *group) kinds() *kinds {
 		g.checks.kinds = &kinds{
 			request: unique.Make(string(key)),
 			run:     unique.Make(string(fmt.Appendln(key, d.Runtime, d.RunsForever, d.Owner.Namespace, d.Application))),
+			until:   until,
 		}
 	}
 	return g.checks.kinds
@@ -145,6 +150,7 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 	n := g.claim()
 	j := m.jobOf(g, n, new(m.request(g, n)))
 	delay := notice + m.opts.limitsOf(q.Kind).Timeout
+	q.Request = q.Request.At(m.now.Add(delay))
 	j.Search, j.VictimsEnd, j.End.At, j.Grows = q, m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
 	if m.notices.keptUntil().After(m.now) && !g.isBeyondShare() {
 		for _, id := range m.podsOnNotice() {

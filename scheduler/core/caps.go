@@ -96,6 +96,9 @@ func (p *pass) skipsForCap(g *group) bool {
 	if g.mightUseBookedRoom(r) {
 		m.holds.RenewQuotaUnder(r.Queue)
 		r = g.overCap()
+	} else if r != nil && g.cappedIn != m.passes {
+		g.cappedIn = m.passes
+		m.turn.NoteCapped(g.queueName())
 	}
 	if (r != nil) != (g.since.code == gang.AtLimit) {
 		m.reviewed[g.decl.ID] = true

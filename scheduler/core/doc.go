@@ -88,6 +88,7 @@
 //     Other gangs are backfilled only if they do not delay that start.
 //   - Preemption: the eviction of other pods for a waiting gang. Reclaim takes capacity that the gang is
 //     entitled to, and consolidation moves pods that fit elsewhere.
+//   - Window: a period in which nodes are in maintenance, or reserved for some queues. See windows.go.
 //   - Unplaceable: a waiting gang that kube-scheduler's filters would reject even after all other gangs end.
 //   - Inadmissible: a waiting gang that cannot start until the cluster gets another node or the limit of
 //     its queue is raised. The scheduler skips such a gang.

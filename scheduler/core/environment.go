@@ -7,6 +7,7 @@ import (
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // environment holds the state from which a gang derives its needs, its quota and its expected runtime.
@@ -20,6 +21,7 @@ type environment struct {
 	queues  *queue.Tree
 	pools   poolIndex
 	history booking.History
+	windows *window.Calendar
 	// nodes counts the changes to each node's own state.
 	nodes map[string]uint64
 	// backoffs holds the tenant backoffs by namespace.
@@ -33,7 +35,7 @@ func newEnvironment(opts Options, queues *queue.Tree) *environment {
 	book := ledger.New()
 	book.SetIndex(&planner.Index{MinNodes: minIndexedNodes})
 	return &environment{
-		opts: opts, book: book, queues: queues, pools: poolIndex{book: book},
+		opts: opts, book: book, queues: queues, pools: poolIndex{book: book}, windows: &window.Calendar{},
 		nodes: map[string]uint64{}, backoffs: map[string]backoff{}, belowMinimum: queue.NewFIFO(), withUnplaced: queue.NewFIFO(),
 	}
 }

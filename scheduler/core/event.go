@@ -8,6 +8,7 @@ import (
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // Event is an input to the Machine. Each event is processed with a timestamp, so that a recorded history replays to the
@@ -253,6 +254,9 @@ type NamespaceSet struct{ Name, Queue string }
 // HoursSpent reports the GPU hours that each queue has used in this month, without its descendants.
 type HoursSpent struct{ ByQueue map[string]float64 }
 
+// WindowsSet replaces all maintenance windows and reservations. It is also sent when a window begins or ends.
+type WindowsSet struct{ Windows []window.Window }
+
 // NodeChosen reports the node that kube-scheduler has chosen for a member that was free to choose its node. From then
 // on kube-scheduler counts the pod on that node, although volume binding can still take a long time.
 type NodeChosen struct {
@@ -324,7 +328,7 @@ func Kinds() []Event {
 	return []Event{
 		NodeSet{}, NodeGone{}, ZonesReported{}, PodSet{}, PodGone{}, GangSet{}, GangRefused{}, GangGone{}, RunsLearned{}, PastRun{},
 		ReservationFound{}, Synced{}, Assumed{}, AssumeReverted{}, BudgetSet{}, BudgetGone{}, QueueSet{}, QueueGone{}, NamespaceSet{},
-		HoursSpent{},
+		HoursSpent{}, WindowsSet{},
 		NodeChosen{}, AtPreBind{}, AtLatch{}, Parked{}, ReservationStored{}, Evicted{}, CapacityRequestFound{}, Tick{},
 		PlanChecked{},
 	}
@@ -350,6 +354,7 @@ func (QueueSet) isEvent()          {}
 func (QueueGone) isEvent()         {}
 func (NamespaceSet) isEvent()      {}
 func (HoursSpent) isEvent()        {}
+func (WindowsSet) isEvent()        {}
 func (NodeChosen) isEvent()        {}
 func (AtPreBind) isEvent()         {}
 func (AtLatch) isEvent()           {}

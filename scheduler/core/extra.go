@@ -73,7 +73,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 	}
 	if big, tooBig := m.pools.exceedsEmptyCluster(r); tooBig {
 		big.Elastic = true
-		return big
+		return withWindows(m, g, big)
 	}
 	return g.preferBorrower(g.blameVetoes(v)).Add(g.describePreemptionFailure()...)
 }

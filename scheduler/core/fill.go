@@ -179,7 +179,7 @@ func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed,
 		one := holds.Avoid(r.Request)
 		var slots []ledger.Slot
 		m.book.Read(func(v cluster.View) { slots = r.slots(g, n, m.fillWant(g, v, one, w, want)) })
-		if len(slots) < want.Count && one.Anywhere() {
+		if len(slots) < want.Count && one.Anywhere() && one.Closed == nil {
 			m.noCapacityFor[key] = true
 		}
 		placed = len(slots) > 0 && m.placeMembers(g, m.book.Begin(), slots, elastic) || placed

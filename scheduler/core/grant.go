@@ -82,6 +82,7 @@ func (m *Machine) reviewGrants() {
 	slices.SortStableFunc(list, func(a, b *group) int { return a.launched.Compare(b.launched) })
 	for _, g := range list {
 		m.reviewGrant(g)
+		leaveWindows(m, g)
 	}
 }
 

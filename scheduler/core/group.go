@@ -124,6 +124,8 @@ type queueing struct {
 	overruns bool
 	// lentCapsUntil is the end of the gangs that use this booked gang's room under a limit on running gangs or per user.
 	lentCapsUntil time.Time
+	// cappedIn is the last pass in which a cap has refused the gang.
+	cappedIn uint64
 	// wouldHold is true for a hypothetical gang that would get a hold.
 	wouldHold bool
 	// leads is the line of which the last pass found the gang to be the first, if any.

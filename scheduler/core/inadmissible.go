@@ -101,9 +101,10 @@ func (m *Machine) recheckInadmissible(g *group) bool {
 	return m.skipIfInadmissible(g)
 }
 
-// isTooBig reports whether a gang was found to be too big for the cluster, and the planner is certain of that result.
+// isTooBig reports whether a gang was found to be too big for the nodes that are open to it, and the planner is certain of that.
 func (g *group) isTooBig() bool {
-	return g.attempt.verdict.Code == gang.TooBig && !g.attempt.verdict.Unsure
+	v := &g.attempt.verdict
+	return (v.Code == gang.TooBig || v.Code == gang.InWindow) && !v.Unsure
 }
 
 // recheckTooBig updates the verdict of a gang that was too big for earlier nodes. If the gang might fit the current
@@ -127,6 +128,14 @@ func (x *poolIndex) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) 
 		}
 	}
 	_, v := planner.Plan(empty, r.Unvetoed())
+	if v.Code != "" && r.Closed != nil {
+		r.Closed = nil
+		if without, big := x.exceedsEmptyCluster(r); big {
+			return without, true
+		}
+		v.Code = gang.InWindow
+		return v, true
+	}
 	big := v.Code != ""
 	if big {
 		if v = v.OrBetter(whyNotLent(empty, r)); v.Placed > 0 || v.RuledOut[gang.SmallGPUs] == 0 {

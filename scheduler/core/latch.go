@@ -28,6 +28,7 @@ func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) 
 	if mem.roams {
 		p.Roams, p.Except, p.Within = true, g.vetoedNodes(mem), withLentCapacity(m.book, s, g.withinPool(mem, s, g.nodesWithin(s)))
 		avoided := append(m.holds.PinsAgainst(g.decl.ID).Nodes(), m.bookedNodesFor(g, mem, &s.Shape)...)
+		avoided = append(avoided, g.nodesInWindows(s.Node)...)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left
 			avoided = append(avoided, m.failures.nodesToAvoid(g)...)
 		}

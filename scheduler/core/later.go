@@ -91,7 +91,7 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 	for i, other := range slices.Backward(earlier) {
 		code, nodes := other.verdictCode(), m.reachOf(other)
 		switch {
-		case cannotStart(other, code), code == gang.BackedOff, code == gang.AtLimit:
+		case cannotStart(other, code), code == gang.BackedOff, code == gang.AtLimit, code == gang.InWindow:
 		case !reach.Overlaps(nodes) && !slices.ContainsFunc(line, other.sharesTurnWith):
 		case other.phase != Waiting, i >= booked && !waitsForTurn(code), len(line) == maxLine:
 			return nil

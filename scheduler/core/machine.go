@@ -235,6 +235,8 @@ func (m *Machine) apply(e Event) {
 		delete(m.budgets, e.Name)
 	case QueueSet, QueueGone, NamespaceSet, HoursSpent:
 		applyToQueues(m, e)
+	case WindowsSet:
+		setWindows(m, e.Windows)
 	case NodeChosen:
 		m.nodeChosen(e)
 	case AtPreBind:

@@ -184,6 +184,7 @@ func (m *Machine) request(g *group, n need) request {
 		r.MinFree = g.minResources()
 	}
 	g.addTopology(&r.Request)
+	g.addWindows(&r.Request)
 	if r.Wants, r.keys = g.wants(n); g.needsRules(n.books || m.holds.Of(g.decl.ID) != nil) {
 		m.neighbors.AddRules(&r.Request, m.book.Empty())
 	}

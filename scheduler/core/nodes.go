@@ -15,6 +15,7 @@ func (m *Machine) nodeSet(n cluster.Node) {
 	}
 	m.notePools(m.book.Node(n.Name), &n)
 	if m.book.SetNode(n) {
+		noteWindowsOf(m, &n)
 		m.nodeChanged(n.Name)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/window"
 )
 
 // If the queue of a victim grants a notice period, a preemption first announces the eviction. The victim is evicted when
@@ -45,7 +46,7 @@ func (SetNotice) isDecision() {}
 
 const (
 	// GraceAfterNotice limits the termination grace period of a pod whose notice has ended.
-	GraceAfterNotice = 30 * time.Second
+	GraceAfterNotice = window.Grace
 	// adoptionTime is how long a new leader keeps notices that no preemption needs, beyond the delay of its first search.
 	// The gangs whose preemptions were not stored yet must first find their victims again.
 	adoptionTime = 15 * time.Second
@@ -92,7 +93,7 @@ func (m *Machine) giveNotice(g *group, u *preemption.Unit, why string) {
 		m.giveGangNotice(g, n)
 	case mem.Drains:
 		mem.notice, mem.evicting, mem.deleting = n, true, true
-		m.decide(Evict{Gang: mem.Gang, Pod: mem.ID, Reason: why, Delete: true, Grace: period, Drain: true})
+		m.decide(Evict{Gang: mem.Gang, Pod: mem.ID, Reason: why, Delete: true, Grace: cmp.Or(period, GraceAfterNotice), Drain: true})
 	default:
 		m.setNotice(mem, n)
 	}
@@ -177,8 +178,9 @@ func (g *group) isOnNotice() bool { return g.phase == Leaving && !g.eviction.not
 func (m *Machine) reviewGangNotice(g *group) {
 	n := g.eviction.notice
 	evictor := g.evictorAmong(m.holds.Preemptions())
-	needed := evictor != nil
-	if needed {
+	isInWindow := isDueToLeave(m, g, g.order...)
+	needed := evictor != nil || isInWindow
+	if evictor != nil && !isInWindow {
 		g.eviction.why = m.inheritedReason(evictor, g, g.eviction.why)
 	}
 	switch {
@@ -229,7 +231,12 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 	if pre == nil {
 		pre = m.holds.Preemptions().CountsOn(mem.ID, nil)
 	}
+	isInWindow := slot != nil && slot.Elastic && isDueToLeave(m, g, mem)
 	switch n := mem.notice; {
+	case isInWindow && pre == nil && mem.noticeHasEnded(m.now, saved):
+		m.evictMember(mem, n.Reason, time.Time{})
+	case isInWindow && pre == nil:
+		m.alarmAt(g, n.Until)
 	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil().After(m.now):
 		m.holds.Preemptions().Drop(mem.ID)
 		if m.setNotice(mem, Notice{}); pre != nil && m.stillWaits(pre) { // The member has joined the minimum, or has lost its gang.

@@ -132,7 +132,7 @@ func (m *Machine) placePinned(g *group) bool {
 	for _, p := range g.pinned {
 		want := &r.Wants[p.Want]
 		s := ledger.Slot{Gang: g.decl.ID, Role: want.Role, Node: p.Node, Shape: want.Shape, Claimant: p.Pod}
-		if row, exists := simulation.Row(p.Node); !exists || row.Times(&s.Shape, 1) == 0 {
+		if row, exists := simulation.Row(p.Node); !exists || row.Times(&s.Shape, 1) == 0 || r.Closed != nil && r.Closed(p.Node) {
 			return false
 		}
 		simulation.Hold(s)

@@ -37,6 +37,7 @@ func (m *Machine) tryStart(g *group) {
 	g.attempt.verdict = m.whyNotPlaced(g, r.Request, d.Verdict)
 	if g.attempt.blocksOthers {
 		m.blocking[g.decl.ID] = true
+		recheckAtNextWindow(m, g)
 	}
 	g.noteHeldPools(&r.Request)
 	m.reviewed[g.decl.ID] = true

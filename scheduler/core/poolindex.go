@@ -184,6 +184,10 @@ func (x *poolIndex) isCounted(s *gang.Shape) bool {
 // fitsEmpty reports whether a request fits the empty cluster. Results are cached until a node changes, because every
 // gang that waits for quota asks for each of its assignments.
 func (x *poolIndex) fitsEmpty(r planner.Request) bool {
+	if r.Closed != nil {
+		_, isTooBig := x.exceedsEmptyCluster(r)
+		return !isTooBig
+	}
 	if now := x.book.Changes().Nodes; x.fitting == nil || x.fittingIn != now || len(x.fitting) > maxSelectors {
 		x.fitting, x.fittingIn = map[string]bool{}, now
 	}
@@ -226,7 +230,7 @@ func (x *poolIndex) mightFitLater(c *choice, pool gang.Pool) bool {
 }
 
 func (x *poolIndex) fitsEmptyPools(r planner.Request) bool {
-	if r = r.Unvetoed(); len(r.Wants) == 1 && r.Anywhere() && r.MinFree.IsZero() {
+	if r = r.Unvetoed(); len(r.Wants) == 1 && r.Anywhere() && r.Closed == nil && r.MinFree.IsZero() {
 		return x.mightFitLater(&choice{wants: r.Wants}, *r.Wants[0].Shape.Pool)
 	}
 	return x.fitsEmpty(r)

@@ -22,7 +22,8 @@ func TestHistories(t *testing.T) {
 		for i := range rapid.IntRange(1, 4).Draw(rt, "nodes") {
 			h.Node(fmt.Sprintf("n%d", i), int64(h.number("cores", 2, 6)), 16)
 		}
-		h.SetHours(map[string]float64{"a": 100}) // For restarts and replays. The properties with policies also have budgets.
+		h.SetHours(map[string]float64{"a": 100}) // For restarts and replays. The guarantees' properties have real policies and windows.
+		h.SetWindows()
 		h.DeliverAll()
 		h.Step(core.Synced{})
 		for h.steps < minSteps {

@@ -16,6 +16,7 @@ import (
 func (m *Machine) settleGroup(g *group) {
 	g.adoptVolumes()
 	if g.phase == Started {
+		freeSlotsInWindows(m, g)
 		m.updateSlots(g)
 		m.noteComplete(g)
 		if g.isOver() {
@@ -31,7 +32,9 @@ func (m *Machine) settleGroup(g *group) {
 		m.enqueue(g)
 	}
 	if g.phase == Started && (g.decl.NonPreemptible || g.isNonPreemptible()) {
-		m.grantsToReview[g.decl.ID] = true
+		m.grantsToReview[g.decl.ID] = true // After a restart, only the review shows whether windows may evict the gang.
+	} else if g.phase == Started {
+		leaveWindows(m, g)
 	}
 	if g.phase == Started && m.withUnplaced.Position(g.decl.ID) > 0 {
 		m.awaitBestPools(g)

@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/gang/gangtest"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // site is a random cluster that combines overlapping node pools, flavors, a queue tree, guarantees, limits and notices. Its
@@ -206,7 +207,15 @@ func (c *site) fits(w *workload, stays func(*workload) bool) bool {
 			return false
 		}
 	}
-	return c.fitsCaps(w, stays) && c.committed("", inQueue) <= int64(gpusPerNode*len(c.Nodes)) &&
+	var usable int64
+	for node := range c.Nodes {
+		if !slices.ContainsFunc(c.Windows, func(in window.Window) bool {
+			return in.State == window.Active && in.Queues == nil && in.Selects(node, nil)
+		}) {
+			usable += gpusPerNode
+		}
+	}
+	return c.fitsCaps(w, stays) && c.committed("", inQueue) <= usable &&
 		c.fitsOneFlavor(w, func(node string) int64 { return gpusPerNode - onNode[node] })
 }
 
@@ -214,7 +223,7 @@ func (c *site) fits(w *workload, stays func(*workload) bool) bool {
 func (c *site) fitsOneFlavor(w *workload, gpus func(node string) int64) bool {
 	pods := map[string]int{}
 	for name, n := range c.Nodes {
-		if c.accepts(w, name) {
+		if c.accepts(w, name) && c.isOpen(w, name) {
 			pods[n.Flavor] += int(gpus(name) / w.shape.Request.Get(gpu))
 		}
 	}

@@ -35,6 +35,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case g.overCap() != nil:
 		return &Start{Unknown: "it waits for a limit on running jobs or per user"}
+	case g.verdictCode() == gang.InWindow:
+		return startAfterWindows(m, g)
 	case b == nil && g.attempt.usesLent:
 		return &Start{Unknown: "lent capacity is not reserved"}
 	case b == nil && g.attempt.heldByServices:

@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/scheduler/gang/gangtest"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // workload is a controller that keeps a number of pods in existence.
@@ -151,10 +152,16 @@ func (s *steady) run(d time.Duration) {
 		} else if shortSteps == maxShortSteps {
 			s.fail("the scheduler wakes every millisecond\n%s", s.describe())
 		}
+		change := window.NextChange(s.Windows)
+		if !change.IsZero() {
+			step = min(step, change.Sub(s.Now))
+		}
 		if len(s.Dying) > len(s.stuck) {
 			step = min(step, time.Second)
 		}
-		s.Pass(max(step, time.Millisecond))
+		if s.Pass(max(step, time.Millisecond)); !change.IsZero() && !change.After(s.Now) {
+			s.SetWindows(s.Windows...)
+		}
 		for _, id := range dying {
 			if !s.stuck[id] {
 				s.end(id, core.Failed)

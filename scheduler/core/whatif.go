@@ -129,6 +129,10 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 			}
 		}
 	}
+	if f.Verdict.Code == gang.InWindow {
+		f.Verdict, f.Start.At = withWindows(m, g, f.Verdict), startAfterWindows(m, g).Estimate
+		return f
+	}
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {
 		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
 	}

@@ -44,6 +44,8 @@ type Config struct {
 	Ended func(gang.ID) (succeeded, failed int)
 	// Queues returns the queue records once they are available. If it is nil, Queue statuses are not written.
 	Queues func(context.Context) ([]core.QueueRecord, error)
+	// Windows returns the records of the windows once they are available. If it is nil, their statuses are not written.
+	Windows func(context.Context) ([]core.WindowRecord, error)
 	// Unbound returns how queues would be affected if namespace bindings were enforced. If it is nil, this is not
 	// reported.
 	Unbound func(context.Context) ([]core.Unbound, error)
@@ -202,6 +204,9 @@ func (e *Effects) Run(ctx context.Context) {
 	running.Go(func() { e.capacity.run(ctx) })
 	if e.cfg.Queues != nil {
 		running.Go(func() { newQueueStatuses(&e.cfg).run(ctx) })
+	}
+	if e.cfg.Windows != nil {
+		running.Go(func() { (&windowStatuses{Config: &e.cfg}).run(ctx) })
 	}
 	if e.cfg.Unbound != nil {
 		running.Go(func() { newUnbound(&e.cfg).run(ctx) })

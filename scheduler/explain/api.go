@@ -9,11 +9,13 @@ import (
 	"time"
 
 	v1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // API serves the API that package api/explain/v1 defines. Unlike Handler, it is meant for tenants: gangs in namespaces
@@ -41,6 +43,8 @@ type API struct {
 	PrePull func(gang.ID) *v1.PrePull
 	// Quarantine returns why a node is quarantined, or "". Quarantine may be nil.
 	Quarantine func(node string) string
+	// Window converts the spec of a hypothetical window. If the spec has no start and no schedule, the result has no start either.
+	Window func(name string, spec *v1alpha1.NodeWindowSpec, now time.Time) window.Window
 	// Admits reports whether the caller is within the rate limit.
 	Admits func(r *http.Request) bool
 

@@ -73,6 +73,7 @@ func queueOf(r *core.QueueRecord, pending resource.Vector) v1.Queue {
 		NonPreemptible: amountsOf(r.NonPreemptible), MaxNonPreemptible: limitsOf(r.MaxNonPreemptible),
 		Pending: amountsOf(pending), Share: r.Share, Waiting: r.Waiting,
 		Running: r.Running, MaxRunning: r.MaxRunning, MaxPerUser: limitsOf(r.MaxPerUser), UserTurns: r.UserTurns,
+		IdleGPUs: idlePolicyOf(r.IdleGPUs),
 	}
 	if r.UsageHalfLife > 0 {
 		q.PastUsage, q.UsageHalfLife = amountsOf(r.PastUsage), timespan.Format(r.UsageHalfLife)
@@ -121,4 +122,11 @@ func formatExact(name string, value int64) string {
 		return resource.Format(name, value)
 	}
 	return strconv.FormatInt(value, 10)
+}
+
+func idlePolicyOf(p queue.IdleGPUs) *v1.IdleGPUPolicy {
+	if p.Timeout == 0 {
+		return nil
+	}
+	return &v1.IdleGPUPolicy{TimeoutSeconds: timespan.Seconds(p.Timeout), OnlyReports: p.OnlyReports}
 }

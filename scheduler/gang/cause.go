@@ -9,7 +9,7 @@ import (
 var causes = map[Code]cause.Code{
 	Collecting: cause.WaitingForPods, Refused: cause.InvalidSetting, TooBig: cause.NeverFits, Barred: cause.QueueNotAllowed,
 	BackedOff: cause.Waiting, NeverInQueue: cause.ExceedsQueueLimit, OverQuota: cause.OverQuota, AtLimit: cause.OverQuota,
-	Behind: cause.WaitingForTurn,
+	Behind: cause.WaitingForTurn, InWindow: cause.WaitingForWindow,
 	NoRoom: cause.InsufficientCapacity, MakingRoom: cause.WaitingForPreemption, Vetoed: cause.ConstraintsNotMet,
 	NotStored: cause.Waiting, Short: cause.InsufficientCapacity, Leaving: cause.Evicted, Kept: cause.Blocked,
 }

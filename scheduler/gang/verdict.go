@@ -33,6 +33,8 @@ const (
 	OverQuota Code = "OverQuota"
 	// AtLimit means that the gang's queue runs as many gangs as it may, or that the gang's user has reached a limit.
 	AtLimit Code = "AtLimit"
+	// InWindow means that the gang needs nodes that a maintenance window or another queue's reservation keeps from it.
+	InWindow Code = "InWindow"
 	// Behind means that the gang is eligible to start, but earlier gangs are waiting for capacity.
 	Behind Code = "Behind"
 	// NoRoom means that there is currently too little free capacity.
@@ -71,6 +73,7 @@ const (
 	Unaligned     Constraint = "no NUMA zone with enough of all"
 	ZonesUnknown  Constraint = "NUMA zones not reported yet"
 	OtherPods     Constraint = "pod affinity or topology spread"
+	NodeInWindow  Constraint = "reserved by a window"
 	Excluded      Constraint = "vetoed by the member's own cycle"
 
 	NoSharedGPUs       Constraint = "no shared GPUs"
@@ -182,6 +185,11 @@ func (v Verdict) Describe() Words {
 		w = v.refused()
 	case TooBig:
 		w = v.tooBig()
+	case InWindow:
+		w = Words{
+			Summary: "waiting for nodes that are reserved by a window", Evidence: v.found("fit"),
+			Fix: "No action is needed: the job keeps its position in the queue. See the windows with muster window list.",
+		}
 	case NoRoom:
 		w = v.noRoom()
 	case Vetoed:

@@ -107,5 +107,9 @@ func TestDataFromEarlierVersionsIsRead(t *testing.T) {
 		if of := (booking.Class{Namespace: "team", Application: "nightly"}); e.At.IsZero() || h.Longest(of) != 11*time.Minute || len(h.Took()) != 3 {
 			t.Errorf("%s: of %d runs the longest took %s", file, len(h.Took()), h.Longest(of))
 		}
+		past := []queue.PastUsage{{Queue: "team", At: e.At, Average: map[string]float64{"cpu": 1500.25}, Used: resource.Vector{}.With("cpu", 2000)}}
+		if filepath.Base(file) == "past-usage.yaml" && !reflect.DeepEqual(e.Past, past) {
+			t.Errorf("%s: the past usage is %+v, want %+v", file, e.Past, past)
+		}
 	}
 }

@@ -15,6 +15,8 @@ type closedNodes struct {
 	nodes map[string]closedNode
 	// lost holds the nodes that no longer exist but still have pods, each with the quota of its pods outside any gang.
 	lost map[string]resource.Vector
+	// withdrawn holds the nodes that count as cordoned, although they are not.
+	withdrawn map[string]bool
 	// stale holds the nodes that have changed since the sums of free capacity were last read.
 	stale map[string]bool
 }
@@ -34,7 +36,24 @@ type closedNode struct {
 func newClosedNodes() closedNodes {
 	return closedNodes{
 		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]resource.Vector{}, stale: map[string]bool{},
+		withdrawn: map[string]bool{},
 	}
+}
+
+// SetWithdrawn sets whether the free capacity of a node is unusable for a reason that the node does not show.
+func (b *Book) SetWithdrawn(node string, is bool) {
+	if b.closed.withdrawn[node] == is {
+		return
+	}
+	if b.closed.withdrawn[node], b.closed.stale[node] = true, true; !is {
+		delete(b.closed.withdrawn, node)
+	}
+}
+
+// NoteNodeRules records that other gangs may use the nodes than before.
+func (b *Book) NoteNodeRules() {
+	b.changes.Nodes++
+	b.changes.Freed++
 }
 
 // Unusable returns the free capacity that no gang can use: on nodes that are cordoned or not ready,
@@ -104,11 +123,11 @@ func (b *Book) refreshClosed(name string) {
 			c.lost[name] = foreign
 		}
 	}
-	if !exists || cluster.Takes(row.Node, &gang.Shape{}) {
+	if !exists || cluster.Takes(row.Node, &gang.Shape{}) && !c.withdrawn[name] {
 		return
 	}
 	var taints []gang.Taint
-	if row.Node.Ready && !row.Node.Unschedulable {
+	if row.Node.Ready && !row.Node.Unschedulable && !c.withdrawn[name] {
 		taints = slices.DeleteFunc(slices.Clone(row.Node.Taints), func(t gang.Taint) bool { return t.Effect == gang.PreferNoSchedule })
 	}
 	now := closedNode{fmt.Sprint(taints), row.Node.Quota(row.Free.Positive())}

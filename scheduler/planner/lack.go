@@ -74,6 +74,9 @@ func (p *plan) countReasons(w, i int, why *reasons, by int) {
 	if p.vetoed(w, i) {
 		why.count(gang.Excluded, by)
 	}
+	if p.isClosed(i) && p.view.Rows[i].Takes(&p.wants[w].Shape) {
+		why.count(gang.NodeInWindow, by)
+	}
 }
 
 // lack counts the nodes that have less of a resource free than one member requests.

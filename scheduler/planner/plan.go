@@ -30,7 +30,7 @@ func Plan(v cluster.View, r Request) ([]Share, gang.Verdict) {
 	}
 	if k := rankingFor(v, &r); k != nil {
 		shares, verdict := planOn(k.shortlist(v, &r), r, &k.unusable)
-		if verdict.Code == "" || r.Excluded == nil || r.Unexplained { // A ranking does not count excluded nodes.
+		if verdict.Code == "" || r.Excluded == nil && r.Closed == nil || r.Unexplained { // A ranking does not count excluded nodes.
 			return shares, verdict
 		}
 	}
@@ -68,6 +68,7 @@ type plan struct {
 	view     cluster.View
 	wants    []Want
 	excluded func(s *gang.Shape, node string) bool
+	closed   func(node string) bool
 	strategy Strategy
 	ports    map[int]map[string]bool     // by row: host ports that this plan takes
 	aligned  map[int][]*numa.Demand      // by row: NUMA demands that this plan adds
@@ -82,7 +83,7 @@ type plan struct {
 
 func newPlan(v cluster.View, r Request) *plan {
 	p := &plan{
-		scratch: scratches.Get().(*scratch), view: v, wants: r.Wants, excluded: r.Excluded,
+		scratch: scratches.Get().(*scratch), view: v, wants: r.Wants, excluded: r.Excluded, closed: r.Closed,
 		strategy: r.Strategy, ports: map[int]map[string]bool{}, aligned: map[int][]*numa.Demand{},
 	}
 	if p.strategy == nil {
@@ -122,8 +123,10 @@ func (p *plan) findUsable(w int) {
 
 // suits reports whether the pods of Want w may run on node i. It does not check free capacity.
 func (p *plan) suits(w, i int) bool {
-	return p.view.Rows[i].Takes(&p.wants[w].Shape) && !p.vetoed(w, i)
+	return p.view.Rows[i].Takes(&p.wants[w].Shape) && !p.vetoed(w, i) && !p.isClosed(i)
 }
+
+func (p *plan) isClosed(i int) bool { return p.closed != nil && p.closed(p.view.Rows[i].Node.Name) }
 
 func (p *plan) vetoed(w, i int) bool {
 	return p.excluded != nil && p.excluded(&p.wants[w].Shape, p.view.Rows[i].Node.Name)

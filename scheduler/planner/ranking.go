@@ -109,7 +109,7 @@ func (k *ranking) shortlist(v cluster.View, r *Request) cluster.View {
 func appendFullest(names []string, nodes *btree.BTreeG[rankedNode], level int, r *Request) ([]string, int) {
 	left := r.Wants[0].Count
 	nodes.AscendGreaterOrEqual(rankedNode{level: level}, func(n rankedNode) bool {
-		if r.Excluded == nil || !r.Excluded(&r.Wants[0].Shape, n.name) {
+		if !r.Excludes(&r.Wants[0].Shape, n.name) {
 			names, level, left = append(names, n.name), n.level, left-n.pods
 		}
 		return left > 0

@@ -1,9 +1,9 @@
 package planner
 
 import (
-	"slices"
-
 	"maps"
+	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
@@ -33,6 +33,10 @@ type Request struct {
 	// Excluded reports whether kube-scheduler has already rejected a pod of the given shape on the given node. Excluded
 	// is nil if there were no rejections.
 	Excluded func(s *gang.Shape, node string) bool
+	// Closed reports whether a window keeps the pods off a node. It is nil if no node is closed. ClosedAt, if set, returns Closed for
+	// a later start.
+	Closed   func(node string) bool
+	ClosedAt func(start time.Time) func(node string) bool
 	// Strategy defaults to Pack.
 	Strategy Strategy
 	// Near is the topology constraint for all pods together. NearByRole holds the topology constraint for the pods of
@@ -44,6 +48,19 @@ type Request struct {
 	Quick bool
 	// Unexplained is true if the caller does not need to know why the request does not fit.
 	Unexplained bool
+}
+
+// Excludes reports whether a node is excluded or closed for a pod.
+func (r *Request) Excludes(s *gang.Shape, node string) bool {
+	return r.Closed != nil && r.Closed(node) || r.Excluded != nil && r.Excluded(s, node)
+}
+
+// At returns the request for a later start.
+func (r Request) At(start time.Time) Request {
+	if r.ClosedAt != nil {
+		r.Closed = r.ClosedAt(start)
+	}
+	return r
 }
 
 // MissingFree returns how much more capacity must become free to reach MinFree.
@@ -90,7 +107,7 @@ func (r Request) Unvetoed() Request {
 }
 
 // Anywhere reports whether the choice of nodes is restricted only by the pods' own requests and constraints (their
-// shapes).
+// shapes), and by Closed.
 func (r *Request) Anywhere() bool {
 	return r.Excluded == nil && len(r.Near.Levels)+len(r.NearByRole) == 0 && !r.HasRules()
 }

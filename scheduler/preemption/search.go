@@ -125,7 +125,7 @@ func (s *search) count() {
 // times returns how many pods of Want w fit on node i, if the node has the free capacity in row.
 func (s *search) times(w, i int, row cluster.Row) int {
 	want := &s.q.Request.Wants[w]
-	if s.q.Request.Excluded != nil && s.q.Request.Excluded(&want.Shape, s.rows[i].Node.Name) {
+	if s.q.Request.Excludes(&want.Shape, s.rows[i].Node.Name) {
 		return 0
 	}
 	return row.Times(&want.Shape, want.Count)

@@ -27,7 +27,7 @@ func (q *Query) Alternatives(book *ledger.Book, allowed func(want int, n *cluste
 		for i := range s.rows {
 			row := &s.rows[i]
 			name := row.Node.Name
-			if row.Takes(shape) && allowed(w, row.Node) && (q.Request.Excluded == nil || !q.Request.Excluded(shape, name)) {
+			if row.Takes(shape) && allowed(w, row.Node) && !q.Request.Excludes(shape, name) {
 				want.Nodes, a.Free[name] = append(want.Nodes, name), row.Free
 			}
 		}

@@ -3,6 +3,7 @@ package queue
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -136,6 +137,38 @@ func (t *Tree) holdersUnder(n *node) []gang.ID {
 		}
 	}
 	return t.holders[n]
+}
+
+// capState holds everything that the caps' refusals of a queue's gangs depend on.
+type capState struct {
+	versions []uint64
+	booked   []bookedStart
+}
+
+type bookedStart struct {
+	Entry
+	start time.Time
+}
+
+func (s *capState) equal(other *capState) bool {
+	return slices.Equal(s.versions, other.versions) && slices.Equal(s.booked, other.booked)
+}
+
+func (t *Tree) capStateOf(n *node) *capState {
+	t.update()
+	s := &capState{versions: []uint64{t.built, n.list}}
+	for at := n; at != nil; at = at.parent {
+		if at.MaxRunning == 0 && len(at.MaxPerUser) == 0 {
+			continue
+		}
+		s.versions = append(s.versions, uint64(at.used.Gangs), at.users.changes)
+		for _, id := range t.holdersUnder(at) {
+			if e, start, isBooked := t.waiters.Booked(id); isBooked {
+				s.booked = append(s.booked, bookedStart{e, start})
+			}
+		}
+	}
+	return s
 }
 
 // followsFirst refuses a resource for which an earlier gang of the user has no room, unless the gang is booked.

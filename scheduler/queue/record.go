@@ -53,6 +53,8 @@ type Record struct {
 	// Budget is the number of GPU hours for a month, and Spent is the number that the queue and its descendants have used.
 	Budget float64 `json:"budget,omitempty"`
 	Spent  float64 `json:"spent,omitempty"`
+	// IdleGPUs includes the inherited settings.
+	IdleGPUs IdleGPUs `json:"idleGPUs,omitzero"`
 	// Share is the highest ratio of usage to entitlement among the resources that the queue is entitled to. The queue's
 	// usage of other resources appears only in Borrowed.
 	Share float64 `json:"share"`
@@ -84,7 +86,7 @@ func (n *node) record(total resource.Vector) Record {
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,
 		Share: n.shareOfEntitled(), Waiting: n.waiting.Len(),
 		Running: n.used.Gangs, MaxRunning: n.MaxRunning, MaxPerUser: n.MaxPerUser, UserTurns: n.takesTurns(),
-		Budget: n.Budget, Spent: n.spent,
+		Budget: n.Budget, Spent: n.spent, IdleGPUs: n.idleGPUs(),
 	}
 	if n.past != nil {
 		r.PastUsage, r.UsageHalfLife = n.past.average(), n.past.halfLife

@@ -19,6 +19,8 @@ type refusedQueue struct {
 	changed     *FIFO
 	// built is the value of Tree.built for which the cache is valid.
 	built uint64
+	// caps is set if some gangs were refused by a cap instead. Those refusals last while it stays the same.
+	caps *capState
 }
 
 // add records the refusal of a gang that has arrived or changed.
@@ -39,6 +41,25 @@ type streak struct {
 	// refusals holds one entry for each distinct refusing queue and resource.
 	refusals []Refusal
 	broken   bool
+	caps     *capState
+}
+
+func (t *Turn) streakOf(n *node) *streak {
+	s := t.streaks[n]
+	if s == nil {
+		s = &streak{list: n.list}
+		t.streaks[n] = s
+	}
+	return s
+}
+
+// NoteCapped counts a gang that a cap has refused among the refusals of its queue. Call it at most once for a gang.
+func (t *Turn) NoteCapped(queue string) {
+	n := t.tree.nodes[queue]
+	s := t.streakOf(n)
+	if s.count++; s.caps == nil {
+		s.caps = t.tree.capStateOf(n)
+	}
 }
 
 // note adds a gang's refusal to the consecutive refusals of its queue, or records that the sequence of refusals has
@@ -52,11 +73,7 @@ func (t *Turn) note(n *node, id gang.ID, r *Refusal) {
 		q.changed.Remove(id)
 		q.add(r)
 	}
-	s := t.streaks[n]
-	if s == nil {
-		s = &streak{list: n.list}
-		t.streaks[n] = s
-	}
+	s := t.streakOf(n)
 	s.count++
 	s.broken = s.broken || r == nil || r.Behind || s.list != n.list
 	if s.broken {
@@ -82,6 +99,7 @@ func (t *Turn) remember(n *node) {
 	if s := t.streaks[n]; s != nil && !s.broken && s.list == n.list && s.count == n.admissible.Len() {
 		n.refused = &refusedQueue{
 			list: s.list, refusals: s.refusals, independent: n.isIndependent(s.refusals), changed: NewFIFO(), built: t.tree.built,
+			caps: s.caps,
 		}
 	}
 }
@@ -109,6 +127,9 @@ func (t *Turn) isStillRefused(n *node) bool {
 		return false
 	}
 	ok := n.refused.list == n.list || n.refused.independent && t.refused[n]
+	if caps := n.refused.caps; caps != nil { // The first gang within the caps must get its turn, like the first gang of any queue.
+		ok = (t.refused[n] || len(n.refused.refusals) == 0) && caps.equal(t.tree.capStateOf(n))
+	}
 	lasts := n.refused.independent && n.refused.built == t.tree.built
 	for i := 0; ok && i < len(n.refused.refusals); i++ {
 		r := &n.refused.refusals[i]

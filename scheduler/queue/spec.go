@@ -60,6 +60,9 @@ type Spec struct {
 	UsageHalfLife time.Duration `json:"usageHalfLife,omitempty"`
 	// Budget is the number of GPU hours in a month after which the queue and its descendants go last, or zero.
 	Budget float64 `json:"budget,omitempty"`
+	// IdleGPUTimeout and OnlyReportsIdleGPUs make up Tree.IdleGPUs.
+	IdleGPUTimeout      *time.Duration `json:"idleGPUTimeout,omitempty"`
+	OnlyReportsIdleGPUs *bool          `json:"onlyReportsIdleGPUs,omitempty"`
 	// Class is the workload class of the queue's pods, and AllowsLent reports whether they may use lent capacity. If a field is
 	// not set, the value of the parent applies.
 	Class      string `json:"class,omitempty"`

@@ -25,6 +25,8 @@ type users struct {
 	// excess is the sum over all users, and served counts the turns that have ended.
 	excess resource.Vector
 	served uint64
+	// changes counts the changes of any user's usage.
+	changes uint64
 	// takeTurns caches node.takesTurns.
 	takeTurns bool
 }
@@ -94,6 +96,7 @@ func (n *node) user(name string) *userState {
 
 func (n *node) chargeUser(name string, more resource.Vector) {
 	for at := n; at != nil; at = at.parent {
+		at.users.changes++
 		if u := at.user(name); u != nil {
 			u.used = u.used.Add(more)
 			at.settleUser(name, u)

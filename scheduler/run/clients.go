@@ -102,7 +102,7 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 		Client: on.Kubernetes, Dynamic: on.Dynamic, SchedulerName: c.SchedulerName,
 		Post: e.loop.Post, Pod: in.Pod, Ended: in.Ended, Queues: e.queueRecords, Unbound: unbound, Autoscaling: autoscaling(&c.Autoscaling),
 		Learned: e.learned, LearnedIn: learnedIn, ImageNeeds: imageNeeds, ExpectedPod: in.ExpectedPod,
-		Unpublished: in.Unpublished, Grants: e.classGrants,
+		Windows: e.windowRecords, Unpublished: in.Unpublished, Grants: e.classGrants,
 		Colocation: e.colocation(c.Colocation, in), NodeEvictions: in.NodeEvictions, Dependents: in.Dependents,
 	})
 	if err != nil {

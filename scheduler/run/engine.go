@@ -191,6 +191,11 @@ func (e *engine) queueRecords(ctx context.Context) ([]core.QueueRecord, error) {
 	return queryRecovered(ctx, e, (*core.Machine).QueueRecords)
 }
 
+// windowRecords is like queueRecords, for the windows.
+func (e *engine) windowRecords(ctx context.Context) ([]core.WindowRecord, error) {
+	return queryRecovered(ctx, e, core.WindowRecords)
+}
+
 // unbound returns how queues would be affected if the scheduler enforced the binding of namespaces to queues.
 func (e *engine) unbound(ctx context.Context) ([]core.Unbound, error) {
 	if err := e.awaitRecovery(ctx); err != nil {

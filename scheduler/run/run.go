@@ -18,6 +18,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/scheduler/explain"
+	"muster.sh/muster/scheduler/source"
 	"muster.sh/muster/scheduler/visibility"
 )
 
@@ -74,8 +75,8 @@ func (e *engine) endpoints(ready <-chan struct{}, watchdog *leaderelection.Healt
 		more: func(may authorizer.Authorizer, replicas *visibility.Replicas) map[string]http.Handler {
 			api := &explain.API{
 				Querier: e.loop, Leads: e.leads, MayList: mayListPods(may), Admits: newCallers(clock.RealClock{}).admits,
-				UserOf: e.userOf,
-				Now:    time.Now, Shape: e.shapeOf, Settings: settingsOf, PodsOf: e.podsOf, PrePull: e.prePull, Quarantine: e.quarantine,
+				UserOf: e.userOf, Window: source.SupposeWindow,
+				Now: time.Now, Shape: e.shapeOf, Settings: settingsOf, PodsOf: e.podsOf, PrePull: e.prePull, Quarantine: e.quarantine,
 				Priority: func(class string) (int64, bool) { return e.priority(class) },
 			}
 			cluster := &visibility.API{Explain: api}

@@ -106,6 +106,7 @@ type collector struct {
 	// flavors holds the Flavor objects, and counted holds the result of countFlavors.
 	flavors flavors.Set
 	counted map[string][]string
+	windows windows
 	// priorities maps PriorityClass names to their values.
 	priorities map[string]int64
 	// noticed holds the objects whose ignored settings have already been reported.
@@ -190,6 +191,7 @@ func newCollector(s settings) *collector {
 		apps:       map[gang.ID]*app{},
 		restarting: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
 		priorities: map[string]int64{}, noticed: lru.New(maxNoticed), flavors: flavors.Set{},
+		windows: windows{objects: map[string]*v1alpha1.NodeWindow{}},
 		orphans: map[types.UID][]*pod{}, replay: map[types.UID]*v1.Pod{}, awaited: map[types.UID]bool{},
 	}
 }

@@ -58,6 +58,7 @@ func (c *collector) emitAll() {
 	if len(c.hours) > 0 {
 		c.emit(core.HoursSpent{ByQueue: c.hours})
 	}
+	c.emitWindows()
 	c.emitBudgets()
 	for _, name := range ordered.Keys(c.nodes) {
 		c.emitNode(c.nodes[name])

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
@@ -40,6 +41,20 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 		{v1alpha1.QueueBudgetAnnotation, "use a positive number of hours without a unit, such as 5000", func(text string) error {
 			hours, err := strconv.ParseFloat(text, 64)
 			return setIfPositive(&s.Budget, hours, err)
+		}},
+		{v1alpha1.QueueIdleGPUTimeoutAnnotation, "use a duration from 1m to 7d, or 0 for none", func(text string) error {
+			d, err := timespan.ParseOrZero(text)
+			if err != nil || d != 0 && d < time.Minute || d > 7*24*time.Hour {
+				return errInvalidPolicy
+			}
+			s.IdleGPUTimeout = &d
+			return nil
+		}},
+		{v1alpha1.QueueIdleGPUActionAnnotation, "use suspend or report; until then, nothing is suspended", func(text string) error {
+			if s.OnlyReportsIdleGPUs = new(!strings.EqualFold(text, "suspend")); *s.OnlyReportsIdleGPUs && !strings.EqualFold(text, "report") {
+				return errInvalidPolicy
+			}
+			return nil
 		}},
 	} {
 		if text, isSet := annotations[setting.key]; isSet && setting.read(strings.TrimSpace(text)) != nil {

@@ -20,10 +20,11 @@ import (
 func TestAnInvalidPolicyIsReportedAndChangesNothingElse(t *testing.T) {
 	valid := map[string]string{
 		v1alpha1.QueueMaxRunningAnnotation: " 20", v1alpha1.QueueMaxPerUserAnnotation: "cpu=2", v1alpha1.QueueUserTurnsAnnotation: "True",
-		v1alpha1.QueueUsageHalfLifeAnnotation: "7d", v1alpha1.QueueBudgetAnnotation: "0.5",
+		v1alpha1.QueueUsageHalfLifeAnnotation: "7d", v1alpha1.QueueBudgetAnnotation: "0.5", v1alpha1.QueueIdleGPUTimeoutAnnotation: "2h",
 	}
 	want := queue.Spec{
 		MaxRunning: 20, MaxPerUser: queue.Limits{{Name: "cpu", Value: 2000}}, UserTurns: new(true), UsageHalfLife: 7 * 24 * time.Hour, Budget: 0.5,
+		IdleGPUTimeout: new(2 * time.Hour),
 	}
 	var got queue.Spec
 	if notes := readPolicies(valid, &got); len(notes) > 0 || !reflect.DeepEqual(got, want) {
@@ -36,6 +37,16 @@ func TestAnInvalidPolicyIsReportedAndChangesNothingElse(t *testing.T) {
 			if len(notes) != 1 || !strings.Contains(notes[0], key) || !reflect.DeepEqual(got, queue.Spec{}) {
 				t.Errorf("%s=%q: got %+v and %q", key, text, got, notes)
 			}
+		}
+	}
+}
+
+func TestAMistypedActionSuspendsNothing(t *testing.T) {
+	for text, isValid := range map[string]bool{"report": true, "Report ": true, "reprot": false, "": false} {
+		var got queue.Spec
+		notes := readPolicies(map[string]string{v1alpha1.QueueIdleGPUActionAnnotation: text}, &got)
+		if !*got.OnlyReportsIdleGPUs || (len(notes) == 0) != isValid {
+			t.Errorf("%q: got %+v and %q", text, got, notes)
 		}
 	}
 }

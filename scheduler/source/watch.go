@@ -172,6 +172,7 @@ func (s *Source) Watch(ctx context.Context) error {
 	var custom []*customWatch
 	for _, api := range []customAPI{
 		volcanoGroups.custom(), coschedulingGroups.custom(), nodeZones.custom(), numatopologies.custom(), hyperNodes, queues, flavorAPI,
+		windowAPI,
 	} {
 		custom = append(custom, &customWatch{source: s, customAPI: api})
 	}
@@ -261,6 +262,8 @@ func (s *Source) run(e task) {
 		s.cfg.Clock.AfterFunc(e.at.Sub(s.collector.now), func() {
 			s.step(func(c *collector) { c.woken(e.client) })
 		})
+	case wakeWindows:
+		s.cfg.Clock.AfterFunc(e.at.Sub(s.collector.now), func() { s.step((*collector).emitWindows) })
 	case wakeClaim:
 		s.cfg.Clock.AfterFunc(e.at.Sub(s.collector.now), func() {
 			s.step(func(c *collector) { c.chargeClaim(e.claim, nil) })

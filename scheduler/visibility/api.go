@@ -36,11 +36,14 @@ func (a *API) Handler() http.Handler {
 	mux.HandleFunc("GET "+root+"/queues/{name}", a.leaderHandler(a.queue))
 	mux.HandleFunc("GET "+root+"/nodes", a.leaderHandler(a.nodes))
 	mux.HandleFunc("GET "+root+"/nodes/{name}", a.leaderHandler(a.node))
+	mux.HandleFunc("GET "+root+"/windows", a.leaderHandler(a.windows))
+	mux.HandleFunc("GET "+root+"/windows/{name}", a.leaderHandler(a.window))
+	mux.HandleFunc("POST "+root+"/windows", a.leaderHandler(a.checkWindow))
 	mux.HandleFunc("POST "+root+"/namespaces/{namespace}/whatifs", a.leaderHandler(a.whatIf))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		writeStatus(w, &explainv1.Problem{
 			Title: "the server could not find the requested resource", Status: http.StatusNotFound,
-			Detail: v1alpha1.GroupVersion.String() + " supports get and list for gangs, queues and nodes, and create for whatifs",
+			Detail: v1alpha1.GroupVersion.String() + " supports get and list for gangs, queues, nodes and windows, and create for whatifs and windows",
 		})
 	})
 	return mux

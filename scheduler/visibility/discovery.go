@@ -22,6 +22,7 @@ var resources = []metav1.APIResource{
 	resource("gangs", "gang", "Gang", true, "get", "list"),
 	resource("queues", "queue", "Queue", false, "get", "list"),
 	resource("nodes", "node", "Node", false, "get", "list"),
+	resource("windows", "window", "Window", false, "get", "list", "create"),
 	resource("whatifs", "whatif", "WhatIf", true, "create"),
 }
 

@@ -12,7 +12,9 @@ import (
 )
 
 // kinds maps kind names to their Go types.
-var kinds = map[string]any{"Gang": v1alpha1.Gang{}, "Queue": v1alpha1.Queue{}, "Node": v1alpha1.Node{}, "WhatIf": v1alpha1.WhatIf{}}
+var kinds = map[string]any{
+	"Gang": v1alpha1.Gang{}, "Queue": v1alpha1.Queue{}, "Node": v1alpha1.Node{}, "Window": v1alpha1.Window{}, "WhatIf": v1alpha1.WhatIf{},
+}
 
 // openAPI returns the API's OpenAPI 2 document. The API server merges this document into the cluster's OpenAPI
 // document, which "kubectl explain" reads. The API server logs errors if the document is missing.
@@ -78,7 +80,7 @@ func schemaOf(t reflect.Type) map[string]any {
 	}
 	out := map[string]any{"type": "object"}
 	switch {
-	case t == reflect.TypeFor[time.Time]():
+	case t == reflect.TypeFor[time.Time](), t == reflect.TypeFor[metav1.Time]():
 		return map[string]any{"type": "string", "format": "date-time"}
 	case strings.HasPrefix(t.PkgPath(), "muster.sh/"):
 		properties := map[string]any{}

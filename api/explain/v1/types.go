@@ -78,6 +78,8 @@ type Gang struct {
 	// Flavors predicts the start of a waiting gang in each flavor that it can use, in order of preference. It is set only if
 	// the request has the parameter alternatives=true.
 	Flavors []FlavorStart `json:"flavors,omitempty"`
+	// GPUs describes the GPUs that the gang holds. It is set only if the request has the parameter gpus=true.
+	GPUs *HeldGPUs `json:"gpus,omitempty"`
 	// Workload is the status of the gang's job or service. It includes problems of pods that have nodes, which the verdict omits.
 	// The command muster explain and the HTTP API set it; the scheduler does not.
 	Workload *WorkloadStatus `json:"workload,omitempty"`
@@ -399,6 +401,8 @@ type Queue struct {
 	UsageHalfLife string `json:"usageHalfLife,omitempty"`
 	// Budget is set if the queue has a budget.
 	Budget *QueueBudget `json:"budget,omitempty"`
+	// IdleGPUs is set if the queue has or inherits a timeout for idle GPUs.
+	IdleGPUs *IdleGPUPolicy `json:"idleGPUs,omitempty"`
 	// Pending is the total request of the queue's own waiting gangs.
 	Pending Amounts `json:"pending,omitempty"`
 	// Blocked is the part of Pending that belongs to gangs that cannot start until a person changes something.

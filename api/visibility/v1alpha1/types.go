@@ -1,5 +1,5 @@
 // Package v1alpha1 defines the objects of the visibility.muster.sh API group, which muster-scheduler serves as an
-// aggregated API: gangs, queues, nodes and what-ifs. The objects are not stored. Their status types are defined in
+// aggregated API: gangs, queues, nodes, windows and what-ifs. The objects are not stored. Their status types are defined in
 // api/explain/v1.
 package v1alpha1
 
@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	musterv1alpha1 "muster.sh/muster/api/v1alpha1"
 )
 
 // GroupVersion is the group and the version of the API.
@@ -98,4 +99,27 @@ type WhatIf struct {
 	Spec explainv1.WhatIf `json:"spec"`
 	// Status is the predicted outcome.
 	Status *explainv1.Prediction `json:"status,omitempty"`
+}
+
+// Window describes a maintenance window or an advance reservation. Creating a Window stores nothing: it returns the status that a
+// NodeWindow with its name and spec would have, and requires the permission to list pods in all namespaces.
+type Window struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitzero"`
+
+	// Spec describes a hypothetical window. Without a start and a schedule, it begins as soon as it evicts no job whose runtime is known.
+	Spec *musterv1alpha1.NodeWindowSpec `json:"spec,omitempty"`
+	// Status is the current or next occurrence of the window.
+	Status explainv1.Window `json:"status,omitzero"`
+}
+
+// WindowList is a list of all windows, sorted by their start.
+type WindowList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitzero"`
+
+	// Items is the list of Windows.
+	Items []Window `json:"items"`
+	// Booked lists the waiting gangs that have a start time.
+	Booked []explainv1.Booking `json:"booked,omitempty"`
 }

@@ -21,10 +21,11 @@
   resources: [storageclasses]
   verbs: [get]
 
-# After a LightVM grows, the operators wait until the scheduler has charged its queue.
+# After a LightVM grows, the operators wait until the scheduler has charged its queue. They list the queues' timeouts for
+# idle GPUs.
 - apiGroups: [visibility.muster.sh]
   resources: [queues]
-  verbs: [get]
+  verbs: [get, list]
 
 # Fixed IP addresses of LightVMs. Muster records the assigned addresses in IPReservations.
 - apiGroups: [muster.sh]

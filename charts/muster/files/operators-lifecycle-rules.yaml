@@ -24,3 +24,7 @@
 - apiGroups: [batch]
   resources: [jobs/status]
   verbs: [patch]
+# A workload with idle GPUs is suspended only if the scheduler reports that another gang waits for them.
+- apiGroups: [visibility.muster.sh]
+  resources: [gangs]
+  verbs: [get]

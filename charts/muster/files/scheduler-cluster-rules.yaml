@@ -102,14 +102,17 @@
   resources: [queues/status]
   verbs: [update]
 
-# The flavors of nodes.
+# The flavors of nodes, and their maintenance windows and reservations.
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
-  resourceNames: [flavors.muster.sh]
+  resourceNames: [flavors.muster.sh, nodewindows.muster.sh]
   verbs: [get, list, watch]
 - apiGroups: [muster.sh]
-  resources: [flavors]
+  resources: [flavors, nodewindows]
   verbs: [get, list, watch]
+- apiGroups: [muster.sh]
+  resources: [nodewindows/status]
+  verbs: [patch]
 
 # The NUMA zones that nodes report, and the network topology, if their CRDs are installed.
 - apiGroups: [apiextensions.k8s.io]

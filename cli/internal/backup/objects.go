@@ -49,6 +49,7 @@ var savedKinds = []savedKind{
 	}},
 	{apiVersion: musterVersion, kind: "Flavor"},
 	{apiVersion: "scheduling.volcano.sh/v1beta1", kind: kindQueue},
+	{apiVersion: musterVersion, kind: "NodeWindow"},
 	{apiVersion: musterVersion, kind: "IPPool"},
 	{apiVersion: musterVersion, kind: "IPReservation"},
 	{apiVersion: musterVersion, kind: "NetworkProfile"},

@@ -5,12 +5,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/input/timespan"
 )
 
-// policiesTable returns a table of the queues that have limits on jobs or users, a half-life or a budget. It can have no rows.
+// policiesTable returns a table of the queues that have policies for sharing over time. It can have no rows.
 func policiesTable(queues []branch, u unit) *output.Table {
 	t := &output.Table{Headings: []string{"QUEUE", "POLICIES"}}
 	for i := range queues {
@@ -28,6 +30,10 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		if q.UsageHalfLife != "" {
 			past := strings.Replace(u.format(q.PastUsage), "-", "0", 1)
 			parts = append(parts, fmt.Sprintf("past usage %s %s (half-life %s)", past, u.heading, q.UsageHalfLife))
+		}
+		if idle := q.IdleGPUs; idle != nil {
+			action := map[bool]string{false: "released", true: "reported"}[idle.OnlyReports]
+			parts = append(parts, "idle GPUs are "+action+" after "+timespan.Format(time.Duration(idle.TimeoutSeconds)*time.Second))
 		}
 		tone := output.ToneNormal
 		if b := q.Budget; b != nil {

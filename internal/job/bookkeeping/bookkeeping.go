@@ -41,6 +41,8 @@ const (
 	LastFailure = v1alpha1.Prefix + "last-failure"
 	// Incomplete records on a job, as JSON, that its controller counts an evicted pod as succeeded.
 	Incomplete = v1alpha1.Prefix + "incomplete"
+	// IdleGPUs records on a job or a notebook, as JSON, that it was warned or suspended because its GPUs were idle.
+	IdleGPUs = v1alpha1.Prefix + "idle-gpus"
 	// OriginalSpec records on a Job, as JSON, the original values of the fields that Muster's operators overwrote to
 	// end the Job.
 	OriginalSpec = v1alpha1.Prefix + "original-spec"
@@ -64,7 +66,9 @@ const (
 // UnknownAnnotations is like [v1alpha1.UnknownAnnotations], but also accepts the annotations of this package.
 func UnknownAnnotations(given map[string]string) []string {
 	given = maps.Clone(given)
-	for _, key := range []string{ReservedAddress, UnusedSince, LastFailure, Incomplete, OriginalSpec, Lineage, Reruns, RunReport, Restarting} {
+	for _, key := range []string{
+		ReservedAddress, UnusedSince, LastFailure, Incomplete, IdleGPUs, OriginalSpec, Lineage, Reruns, RunReport, Restarting,
+	} {
 		delete(given, key)
 	}
 	return v1alpha1.UnknownAnnotations(given)

@@ -38,6 +38,7 @@ const (
 	ResourceQuotaExceeded  Code = "ResourceQuotaExceeded"
 	InsufficientCapacity   Code = "InsufficientCapacity"
 	WaitingForPreemption   Code = "WaitingForPreemption"
+	WaitingForWindow       Code = "WaitingForWindow"
 	Unschedulable          Code = "Unschedulable"
 	Waiting                Code = "Waiting"
 	WaitingForDependencies Code = "WaitingForDependencies"
@@ -74,6 +75,7 @@ const (
 	Abandoned        Code = "Abandoned"
 
 	SparkContextStopped Code = "SparkContextStopped"
+	GPUsIdle            Code = "GPUsIdle"
 )
 
 // Info describes a code.
@@ -96,6 +98,7 @@ var All = []Info{
 	{ResourceQuotaExceeded, ReasonWaitingForQuota, "", false, "A ResourceQuota of its namespace is used up, or is too small."},
 	{InsufficientCapacity, ReasonWaitingForCapacity, "", false, "The cluster has too little free capacity."},
 	{WaitingForPreemption, ReasonWaitingForCapacity, "", false, "Other pods are being evicted for it."},
+	{WaitingForWindow, ReasonWaitingForCapacity, "", false, "Its nodes are in a maintenance window, or reserved for other queues."},
 	{Unschedulable, ReasonWaitingForCapacity, "", false, "No node accepts a pod that belongs to no gang."},
 	{Waiting, ReasonWaitingForOthers, "", false, "It waits for something that the message names."},
 	{WaitingForDependencies, ReasonWaitingForOthers, "", false, "It waits for the jobs in `muster.sh/after`."},
@@ -125,6 +128,7 @@ var All = []Info{
 	{ProgramFailed, ReasonStarting, ReasonProgramFailed, false, "A program exited with an error."},
 	{DiskFull, ReasonStarting, ReasonProgramFailed, true, "A Spark pod filled its scratch disk."},
 	{SparkContextStopped, ReasonStarting, "", true, "Its SparkContext has stopped, but its driver does not exit."},
+	{GPUsIdle, ReasonStarting, "", true, "It was warned or suspended, because its GPUs were idle while another job waited."},
 	{CrashLoop, ReasonStarting, ReasonProgramFailed, true, "A container fails and is restarted in a loop."},
 	{PodsFailed, ReasonStarting, ReasonProgramFailed, false, "Its pods failed, and no longer exist."},
 	{Evicted, ReasonStarting, ReasonEndedByCluster, false, "A pod was evicted, preempted or deleted, or its node was lost."},

@@ -75,6 +75,7 @@ type Job struct {
 	countsActivePods bool
 	// lastFailure explains a failure of pods that no longer exist. See LastFailure.
 	lastFailure Finding
+	idleGPUs    IdleGPUs
 	// groupQueue is the queue that the operator passes on to a coscheduling PodGroup.
 	groupQueue string
 	// creators holds the keys in Warnings for the objects that create the workload's pods. See nameKey.
@@ -109,7 +110,7 @@ func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
 // Of converts an object of the kind's Go type to a Job.
 func (k *Kind) Of(o client.Object) Job {
 	j := k.read(o)
-	j.Kind, j.Object, j.RunOf = k, o, runOf(o)
+	j.Kind, j.Object, j.RunOf, j.idleGPUs = k, o, runOf(o), IdleGPUsOf(o)
 	j.requests = requestsOf(j.LabeledPodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.noteIgnoredFlavors()

@@ -112,6 +112,7 @@ func (j *Job) Status(seen Observed) Status {
 		f = seen.withNotice(seen.withProbes(j.withRestarts(j.whyUnhealthy(&seen), &seen)))
 		f = j.withRecentEviction(f, &seen)
 	}
+	f = j.withIdleGPUs(f, s.State, seen.Now)
 	// A failure, or another problem that needs user action, is more urgent than an invalid annotation. Status.Reason
 	// still reports why the job waits.
 	if j.invalid != "" && !j.Ended && s.State != Cancelled && !f.Cause.NeedsAction() && !f.Cause.IsFailure() {

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	musterv1alpha1 "muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/api/visibility/v1alpha1"
 )
 
@@ -74,6 +75,16 @@ func (c *Client) gang(ctx context.Context, namespace, kind, name string, alterna
 	}
 	var g v1alpha1.Gang
 	return &g.Status, c.send(ctx, request, &g)
+}
+
+// GPUsOf describes the GPUs of the gang that a pod belongs to. It returns nil if the pod belongs to no gang.
+func (c *Client) GPUsOf(ctx context.Context, namespace, pod string) (*explainv1.HeldGPUs, error) {
+	var g v1alpha1.Gang
+	err := c.send(ctx, c.rest.Get().Namespace(namespace).Resource("gangs").Name(pod).Param("kind", "pod").Param("gpus", "true"), &g)
+	if problem, ok := errors.AsType[*explainv1.Problem](err); ok && problem.Status == http.StatusNotFound {
+		return nil, nil
+	}
+	return g.Status.GPUs, err
 }
 
 // Queues returns one page of queues. The query can contain a continue token.
@@ -134,6 +145,36 @@ func (c *Client) Nodes(ctx context.Context, query url.Values) (*explainv1.NodeLi
 		page.Items[i] = list.Items[i].Status
 	}
 	return page, nil
+}
+
+// Windows returns all windows, and the waiting gangs that have a start time.
+func (c *Client) Windows(ctx context.Context) (*explainv1.WindowList, error) {
+	var list v1alpha1.WindowList
+	if err := c.send(ctx, c.rest.Get().Resource("windows"), &list); err != nil {
+		return nil, err
+	}
+	all := &explainv1.WindowList{Items: make([]explainv1.Window, len(list.Items)), Booked: list.Booked}
+	for i := range list.Items {
+		all.Items[i] = list.Items[i].Status
+	}
+	return all, nil
+}
+
+// Window returns one window, with its nodes and the workloads that the caller may see.
+func (c *Client) Window(ctx context.Context, name string) (*explainv1.Window, error) {
+	var w v1alpha1.Window
+	return &w.Status, c.send(ctx, c.rest.Get().Resource("windows").Name(name), &w)
+}
+
+// CheckWindow is like Window, for a window that does not exist.
+func (c *Client) CheckWindow(ctx context.Context, name string, spec *musterv1alpha1.NodeWindowSpec) (*explainv1.Window, error) {
+	w := v1alpha1.Window{Spec: spec}
+	w.APIVersion, w.Kind, w.Name = v1alpha1.GroupVersion.String(), "Window", name
+	body, err := json.Marshal(w)
+	if err != nil {
+		return nil, err
+	}
+	return &w.Status, c.send(ctx, c.rest.Post().Resource("windows").Body(body), &w)
 }
 
 // WhatIf returns a forecast of when a hypothetical gang would start if the gang were submitted now.

@@ -64,7 +64,7 @@ func WaitOf(forecast *explainv1.Prediction, node string, growth corev1.ResourceL
 	}
 	reason, cause := jobview.WaitingForQuota, cmp.Or(verdict.Summary, verdict.Message)
 	switch verdict.Code {
-	case "NoRoom", "TooBig":
+	case "NoRoom", "TooBig", "InWindow":
 		if !isFull { // A constraint such as a cordon applies only to new pods.
 			return nil
 		}

@@ -221,6 +221,9 @@ func (w *World) Existing() []core.Event {
 	for _, name := range ordered.Keys(w.Homes) {
 		out = append(out, core.NamespaceSet{Name: name, Queue: w.Homes[name]})
 	}
+	if w.Windows != nil {
+		out = append(out, core.WindowsSet{Windows: w.Windows})
+	}
 	if w.hours != nil {
 		out = append(out, core.HoursSpent{ByQueue: w.hours})
 	}

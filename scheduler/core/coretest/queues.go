@@ -1,8 +1,11 @@
 package coretest
 
 import (
+	"slices"
+
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // SetQueue declares a queue, or changes it.
@@ -31,4 +34,13 @@ func (w *World) SetHome(namespace, name string) {
 func (w *World) SetHours(hours map[string]float64) {
 	w.hours = hours
 	w.post("hours", core.HoursSpent{ByQueue: hours})
+}
+
+// SetWindows reports windows in the states that follow from the current time. It must be called again at window.NextChange.
+func (w *World) SetWindows(all ...window.Window) {
+	w.Windows = slices.Clone(all)
+	for i := range all {
+		w.Windows[i].SetState(w.Now)
+	}
+	w.post("windows", core.WindowsSet{Windows: w.Windows})
 }

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/gang/gangtest"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // World holds the actual state of the simulated cluster, which the Machine learns through events.
@@ -104,6 +105,8 @@ type World struct {
 	open      map[gang.ID]core.Epoch
 	shut      map[gang.ID]core.Epoch
 	hours     map[string]float64
+	// Windows holds the windows of the last call of SetWindows.
+	Windows []window.Window
 }
 
 // New returns a world whose Machine has not received any event.

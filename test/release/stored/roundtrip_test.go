@@ -75,3 +75,11 @@ func requireEveryField(t *testing.T, parts ...any) {
 		}
 	}
 }
+
+func TestNodeWindowsOpen(t *testing.T) {
+	var once, recurring v1alpha1.NodeWindow
+	requireRoundTrip(t, "testdata/nodewindow/v1alpha1.yaml", &once)
+	requireRoundTrip(t, "testdata/nodewindow/v1alpha1-schedule.yaml", &recurring)
+	recurring.Spec.Nodes, recurring.Spec.Start = once.Spec.Nodes, once.Spec.Start
+	requireEveryField(t, recurring.Spec, once.Status)
+}

@@ -1,10 +1,8 @@
 package queues
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
@@ -44,16 +41,6 @@ func TestLimitsPerUserAndABudget(t *testing.T) {
 		}))
 		s.must(as.Create(ctx, jobs[0]))
 	}
-	requireOutput := func(command, want string) {
-		t.Helper()
-		var out bytes.Buffer
-		root := cli.NewRoot("muster")
-		root.SetArgs(append(strings.Fields(command), "--kubeconfig", c.Kubeconfig()))
-		root.SetOut(&out)
-		if err := root.ExecuteContext(ctx); err != nil || !strings.Contains(out.String(), want) {
-			t.Errorf("muster %s: got %v and\n%s\nwant %q", command, err, &out, want)
-		}
-	}
 	s.createQueue("lab", "", "default")
 	submit("ann", "ann-1")
 	s.run("ann-1", 1)
@@ -67,13 +54,13 @@ func TestLimitsPerUserAndABudget(t *testing.T) {
 	s.await("ann's second job still waits", func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, func(p *corev1.Pod) bool { return has("ann-2")(p) && p.Spec.NodeName == "" }) == 1
 	})
-	requireOutput("explain ann-2", "its user has 2 GPUs")
-	requireOutput("whatif 1 --gpus 2 --queue lab --as bob --as-group system:masters", "at most 3 GPUs")
-	requireOutput("whatif 1 --gpus 2 --queue lab --as eve --as-group system:masters", "would start now")
+	s.requireOutput("explain ann-2", "its user has 2 GPUs")
+	s.requireOutput("whatif 1 --gpus 2 --queue lab --as bob --as-group system:masters", "at most 3 GPUs")
+	s.requireOutput("whatif 1 --gpus 2 --queue lab --as eve --as-group system:masters", "would start now")
 
 	s.patch(queues.Resource, "lab", `{"metadata":{"annotations":{"muster.sh/max-per-user":null,"muster.sh/gpu-hours-per-month":"0.0001"}}}`)
 	s.awaitEvent("lab", "BudgetUsedUp", "running jobs continue")
-	requireOutput("queues", "of 0.0001 GPU hours used this month; goes last")
+	s.requireOutput("queues", "of 0.0001 GPU hours used this month; goes last")
 	s.run("ann-", 2)
 	c.RequireNoFault(t, 0)
 }

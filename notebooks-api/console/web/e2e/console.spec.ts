@@ -113,6 +113,34 @@ test('the nodes page shows the evidence for a quarantine', async ({ page }) => {
   await expectAccessible(page)
 })
 
+test('the nodes page has a timeline of windows and booked jobs', async ({ page }) => {
+  const inHours = (hours: number) => new Date(Date.now() + hours * 3_600_000).toISOString()
+  const common = { state: 'Upcoming', nodes: 2, occupied: 1, staying: 0 }
+  const items = [
+    { ...common, name: 'firmware', start: inHours(5), end: inHours(10), staying: 1 },
+    { ...common, name: 'course', state: 'Active', start: inHours(-1), queues: ['teaching'] },
+    { ...common, name: 'typo', state: 'Invalid', conflicts: ['invalid duration "<b>"'] },
+  ]
+  await page.route('**/v1/windows', (route) => route.fulfill({ json: { items, booked: [{ queue: 'nlp', nodes: 4, start: inHours(1), promised: true }] } }))
+  await signIn(page, '/console/nodes')
+  const rows = page.getByRole('region', { name: 'Timeline' }).getByRole('listitem')
+  await expect(rows).toContainText([/course reserved for teaching/, /promised start in queue nlp/, /firmware.*1 workload will not leave/, /typo.*"<b>"/])
+  const [track, bar] = await Promise.all([rows.nth(2).locator('.track').boundingBox(), rows.nth(2).locator('i').boundingBox()])
+  expect((bar?.width ?? 0) / (track?.width ?? 1)).toBeCloseTo(5 / 11, 1)
+  await expectAccessible(page)
+})
+
+test('the queues page lists the policies', async ({ page }) => {
+  await page.route('**/v1/queues*', async (route) => {
+    const list = (await (await route.fetch()).json()) as { items: object[] }
+    const policies = { maxRunning: 5, userTurns: true, idleGPUs: { timeoutSeconds: 1800 }, budget: { gpuHours: 10, used: 12 } }
+    await route.fulfill({ json: { ...list, items: list.items.map((queue) => ({ ...queue, ...policies })) } })
+  })
+  await signIn(page, '/console/queues')
+  await expect(page.getByText(/at most 5 jobs; users take turns; idle GPUs are released after 30 min; 12.00 of 10 GPU hours.*goes last/).first()).toBeVisible()
+  await expectAccessible(page)
+})
+
 test('a user gets a start estimate and views queue usage', async ({ page }) => {
   await signIn(page, '/console/what-if?workers=2&cpus=1&memory=1')
   await expect(page.getByRole('heading', { level: 1 })).toContainText('would start now')

@@ -2073,6 +2073,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/windows": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List maintenance windows, advance reservations and booked starts
+         * @description Bookings in namespaces where you may not list pods have no name.
+         */
+        get: operations["list-windows"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -2317,6 +2337,19 @@ export interface components {
              */
             maxSize: number;
         };
+        Booking: {
+            /** Format: date-time */
+            end?: string;
+            kind?: string;
+            name?: string;
+            namespace?: string;
+            /** Format: int64 */
+            nodes: number;
+            promised?: boolean;
+            queue: string;
+            /** Format: date-time */
+            start: string;
+        };
         ChangeJobRequest: {
             /** @description The PriorityClass of the job's pods. It cannot be changed for a batch/v1 Job. */
             priorityClassName?: string;
@@ -2520,6 +2553,7 @@ export interface components {
             extra?: components["schemas"]["ElasticPods"];
             flavors?: components["schemas"]["FlavorStart"][] | null;
             forecast?: components["schemas"]["RuntimeForecast"];
+            gpus?: components["schemas"]["HeldGPUs"];
             kind: string;
             /** Format: int64 */
             minimum: number;
@@ -2574,6 +2608,18 @@ export interface components {
                 [key: string]: string;
             };
             role?: string;
+        };
+        HeldGPUs: {
+            areAwaited?: boolean;
+            hasShares?: boolean;
+            idle?: components["schemas"]["IdleGPUPolicy"];
+            /** Format: int64 */
+            whole: number;
+        };
+        IdleGPUPolicy: {
+            onlyReports?: boolean;
+            /** Format: int64 */
+            timeoutSeconds: number;
         };
         ImageAuditEvent: {
             /** @enum {string} */
@@ -3484,6 +3530,15 @@ export interface components {
             kind: string;
             name: string;
         };
+        Occupant: {
+            fate: string;
+            /** Format: date-time */
+            goneAt?: string;
+            kind: string;
+            name: string;
+            namespace: string;
+            queue: string;
+        };
         PlacementForecast: {
             /** Format: int64 */
             ahead: number;
@@ -3635,6 +3690,7 @@ export interface components {
             guaranteed?: {
                 [key: string]: string;
             };
+            idleGPUs?: components["schemas"]["IdleGPUPolicy"];
             maxExpected?: {
                 [key: string]: string;
             };
@@ -4641,6 +4697,30 @@ export interface components {
             waitingFor?: components["schemas"]["ObjectReference"];
             /** Format: int64 */
             wanted?: number;
+        };
+        Window: {
+            conflicts?: string[] | null;
+            /** Format: date-time */
+            emptyAt?: string;
+            /** Format: date-time */
+            end?: string;
+            name: string;
+            nodeNames?: string[] | null;
+            /** Format: int64 */
+            nodes: number;
+            /** Format: int64 */
+            occupied: number;
+            queues?: string[] | null;
+            /** Format: date-time */
+            start?: string;
+            state: string;
+            /** Format: int64 */
+            staying: number;
+            workloads?: components["schemas"]["Occupant"][] | null;
+        };
+        WindowList: {
+            booked?: components["schemas"]["Booking"][] | null;
+            items: components["schemas"]["Window"][] | null;
         };
         WorkloadContainer: {
             /** @description The command and its arguments. Omitted if the container runs the image's default. */
@@ -18988,6 +19068,98 @@ export interface operations {
             };
             /** @description Request Entity Too Large */
             413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "list-windows": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WindowList"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -9,6 +9,7 @@ import { amount, describeAmounts, lentCPU, lentMemory, resourcesIn } from '../fo
 import { count, list } from '../format/text'
 import { NodeMap, cellsOf } from './NodeMap'
 import { type Held, type Machine, allNodes, holdersOf, freeGPUsOf, totalOf } from './nodes'
+import { Timeline } from './Timeline'
 
 const maxHolders = 14
 
@@ -32,6 +33,7 @@ export default function NodesPage() {
       <Failed of={nodes} />
       {nodes.isPending && <Loading label="nodes" />}
       {nodes.data && !selected && <Note title="The cluster has no nodes yet" />}
+      <Timeline />
       {selected && (
         <div className="two slim">
           <section>

@@ -1,14 +1,16 @@
 import type { Queue } from '../api/client'
 import { type Resource, amount, withUnit } from '../format/amounts'
+import { formatDuration } from '../format/time'
 
-// policiesOf describes a queue's limits on jobs and users, its past usage of a resource, and its budget.
+// policiesOf describes a queue's policies for sharing over time, with its past usage of a resource.
 function policiesOf(queue: Queue, resource: Resource): string[] {
-  const { maxRunning, running = 0, maxPerUser, userTurns, usageHalfLife, pastUsage, budget } = queue
+  const { maxRunning, running = 0, maxPerUser, userTurns, usageHalfLife, pastUsage, budget, idleGPUs } = queue
   const parts: string[] = []
   if (maxRunning) parts.push(`runs ${running} of at most ${maxRunning} ${maxRunning === 1 ? 'job' : 'jobs'}`)
   if (maxPerUser) parts.push(`each user may have ${Object.entries(maxPerUser).map(([name, limit]) => `${name}=${limit}`).join(', ')}`)
   if (userTurns) parts.push('users take turns')
   if (usageHalfLife) parts.push(`past usage ${withUnit(resource, amount(pastUsage?.[resource.key]))} (half-life ${usageHalfLife})`)
+  if (idleGPUs) parts.push(`idle GPUs are ${idleGPUs.onlyReports ? 'reported' : 'released'} after ${formatDuration(1000 * idleGPUs.timeoutSeconds)}`)
   if (budget) parts.push(`${budget.used.toFixed(2)} of ${budget.gpuHours} GPU hours used this month`)
   if (budget && budget.used >= budget.gpuHours) parts.push('goes last')
   return parts

@@ -1,0 +1,1 @@
+../files/crds/muster.sh_nodewindows.yaml

@@ -1,0 +1,229 @@
+package windows
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/pause"
+)
+
+// creation holds the flags of the commands that create a window.
+type creation struct {
+	window          v1alpha1.NodeWindow
+	selector, start string
+	dryRun, wait    bool
+}
+
+// NewDrainCommand returns the command "muster drain".
+func NewDrainCommand(c *apiclient.Caller) *cobra.Command {
+	var r creation
+	cmd := &cobra.Command{
+		Use: "drain NODE...", Short: "Empty nodes for maintenance without breaking gangs",
+		Long: `Create a maintenance window, and print when its nodes will be empty. Until then, they run jobs that end in time.
+
+By default, the window begins once the jobs with a known runtime have ended. All other jobs get their queue's notice, are
+evicted as whole gangs, and wait again. Services, VMs, notebooks and non-preemptible jobs stay, and are listed as conflicts.
+Run "kubectl drain" afterwards for those and for the pods outside queues.
+
+The nodes stay empty until --duration has passed, or until you run "muster window delete".`,
+		Example: "  muster drain node-1 node-2 --dry-run\n  muster drain node-1 --start 2h --wait\n" +
+			`  muster drain -l rack=a --start "2030-01-31 08:00" --duration 4h`,
+		RunE: func(cmd *cobra.Command, nodes []string) error {
+			if r.window.Name == "" && len(nodes) == 1 {
+				r.window.Name = "drain-" + nodes[0]
+			} else if r.window.Name == "" {
+				r.window.GenerateName = "drain-"
+			}
+			return r.run(cmd, c, nodes)
+		},
+	}
+	r.addFlags(cmd)
+	cmd.Flags().StringVar(&r.window.Name, "name", "", "name of the window (default: drain-NODE, or a generated name)")
+	return cmd
+}
+
+func newCreateCommand(c *apiclient.Caller) *cobra.Command {
+	var r creation
+	cmd := &cobra.Command{
+		Use: "create NAME [NODE...]", Short: "Plan maintenance, or reserve nodes for queues", Args: cobra.MinimumNArgs(1),
+		Long: `Create a window, and print its conflicts and the jobs that it will evict. Without --queue, it is for maintenance: see
+"muster drain --help".`,
+		Example: `  muster window create patching -l rack=a --schedule "0 6 * * SAT" --time-zone Europe/Paris --duration 2h` + "\n" +
+			`  muster window create deadline node-1 node-2 --start "2030-01-31 08:00" --duration 2d --queue vision --dry-run`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r.window.Name = args[0]
+			return r.run(cmd, c, args[1:])
+		},
+	}
+	r.addFlags(cmd)
+	f, spec := cmd.Flags(), &r.window.Spec
+	f.StringVar(&spec.Schedule, "schedule", "", "cron expression for the starts of a recurring window")
+	f.StringSliceVar(&spec.Queues, "queue", nil, "queues that may use the nodes during the window, with their descendants")
+	f.StringVar(&spec.LeadTime, "lead-time", "", "how long before the start the nodes stop taking jobs without a known runtime (default 24h)")
+	cmd.MarkFlagsMutuallyExclusive("start", "schedule")
+	return cmd
+}
+
+func (r *creation) addFlags(cmd *cobra.Command) {
+	f, spec := cmd.Flags(), &r.window.Spec
+	f.StringVarP(&r.selector, "selector", "l", "", `select the nodes by label instead of by name; "" selects all nodes`)
+	f.StringVar(&r.start, "start", "", `now, a delay such as 2h, or a time such as "2030-01-31 08:00" (default: after the known runtimes)`)
+	f.StringVar(&spec.TimeZone, "time-zone", "", "time zone of the start, such as Europe/Paris (default UTC)")
+	f.StringVar(&spec.Duration, "duration", "", "length of the window, such as 4h (default: until it is deleted)")
+	f.BoolVar(&r.dryRun, "dry-run", false, "only print the conflicts and the affected jobs")
+	f.BoolVar(&r.wait, "wait", false, "wait until the window has begun and its nodes are free")
+	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
+}
+
+// complete sets the nodes and the start of the window from the arguments.
+func (r *creation) complete(cmd *cobra.Command, nodes []string, now time.Time) (err error) {
+	spec := &r.window.Spec
+	switch hasSelector := cmd.Flags().Changed("selector"); {
+	case hasSelector == (len(nodes) > 0):
+		return errors.New("name the nodes, or select them with --selector, but not both")
+	case hasSelector:
+		if spec.NodeSelector, err = metav1.ParseToLabelSelector(r.selector); err != nil {
+			return fmt.Errorf("invalid --selector: use a value such as rack=a, or \"rack notin (a,b)\": %w", err)
+		}
+	}
+	for _, node := range nodes {
+		spec.Nodes = append(spec.Nodes, strings.TrimPrefix(node, "node/")) // as in the output of "kubectl get nodes -o name"
+	}
+	for flag, text := range map[string]string{"duration": spec.Duration, "lead-time": spec.LeadTime} {
+		if _, invalid := timespan.Parse(text); invalid == nil {
+			if err := timespan.CheckNew(text); err != nil {
+				return fmt.Errorf("invalid --%s: %w", flag, err)
+			}
+		}
+	}
+	if r.start != "" {
+		at, err := parseStart(r.start, spec.TimeZone, now)
+		spec.Start = new(metav1.NewTime(at))
+		return err
+	}
+	return nil
+}
+
+// parseStart reads a time or a delay.
+func parseStart(text, zone string, now time.Time) (time.Time, error) {
+	location, err := time.LoadLocation(cmp.Or(zone, "UTC"))
+	if err != nil {
+		return now, fmt.Errorf("invalid --time-zone %.64q: use a name such as Europe/Paris", zone)
+	}
+	if text = strings.TrimSpace(text); text == "now" {
+		return now, nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
+		at, err := time.ParseInLocation(layout, text, location)
+		if err == nil && at.Before(now.Add(-time.Minute)) {
+			return at, fmt.Errorf("--start %s has passed; to evict the jobs at once, use --start now", formatTime(at))
+		} else if err == nil {
+			return at, nil
+		}
+	}
+	delay, err := timespan.Parse(text)
+	if err != nil || timespan.CheckNew(text) != nil || strings.Contains(text, ":") { // 08:00 can be a time of day.
+		return now, fmt.Errorf(`invalid --start %.64q: use now, a delay such as 2h, or a time such as "2030-01-31 08:00"`, text)
+	}
+	return now.Add(delay), nil
+}
+
+func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) error {
+	ctx, o := cmd.Context(), &r.window
+	if err := r.complete(cmd, nodes, time.Now()); err != nil {
+		return err
+	}
+	conn, err := connectAsAdministrator(c)
+	if err != nil {
+		return err
+	}
+	scheduler, err := (&apiclient.Scheduler{Caller: c}).Client()
+	if err != nil {
+		return err
+	}
+	w, err := scheduler.CheckWindow(ctx, o.Name, &o.Spec)
+	if err != nil {
+		return err
+	}
+	if w.Nodes == 0 || len(o.Spec.Nodes) > 0 && w.Nodes < len(unique(o.Spec.Nodes)) {
+		return fmt.Errorf(`%s; see "muster nodes"`, cmp.Or(append(w.Conflicts, "the window has already ended")...))
+	}
+	if o.Spec.Schedule == "" {
+		o.Spec.Start, o.Spec.TimeZone = new(metav1.NewTime(w.Start)), ""
+	}
+	options, done := []client.CreateOption{client.DryRunAll}, "would be created"
+	if !r.dryRun {
+		options, done = nil, "created"
+	}
+	if err := conn.Create(ctx, o, options...); apierrors.IsAlreadyExists(err) {
+		return fmt.Errorf(`window %s already exists. Choose another name, or change it with "kubectl edit nodewindow %[1]s"`, o.Name)
+	} else if err != nil {
+		return withoutCRD(err)
+	}
+	w.Name = o.Name
+	if err := show(cmd, append([]string{"window/" + o.Name + " " + done}, describe(output.TerminalOf(cmd.OutOrStdout()), w)...)); err != nil {
+		return err
+	}
+	if !r.wait {
+		return nil
+	}
+	return awaitEmpty(ctx, cmd, o.Name, scheduler.Window)
+}
+
+func unique(names []string) map[string]bool {
+	set := map[string]bool{}
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}
+
+// awaitEmpty waits until a window is active and no workload of another queue is on its nodes.
+func awaitEmpty(ctx context.Context, cmd *cobra.Command, name string, get func(context.Context, string) (*explainv1.Window, error)) error {
+	const interval, patience = time.Second, time.Minute
+	shown, answered := "", time.Now()
+	for pause.For(ctx, interval) == nil {
+		w, err := get(ctx, name)
+		if err != nil && time.Since(answered) > patience { // The scheduler may restart, or not have the window yet.
+			return fmt.Errorf("stopped waiting: %w", err)
+		} else if err != nil {
+			continue
+		}
+		switch answered = time.Now(); {
+		case w.State == "Active" && w.Occupied == 0:
+			return show(cmd, []string{"The nodes are free."})
+		case w.State != "Active" && w.State != "Upcoming":
+			return fmt.Errorf("window %s is %s, and its nodes did not become free", name, strings.ToLower(w.State))
+		}
+		if text := progressOf(w); text != shown {
+			shown = text
+			fmt.Fprintln(cmd.ErrOrStderr(), text)
+		}
+	}
+	return fmt.Errorf(`stopped waiting; the window remains until you run "muster window delete %s"`, name)
+}
+
+func progressOf(w *explainv1.Window) string {
+	text := "Waiting for the start at " + formatTime(w.Start) + "; the nodes have " + output.Count(w.Occupied, "workload")
+	if w.State == "Active" {
+		text = "Waiting for " + output.Count(w.Occupied, "workload") + " to leave"
+	}
+	if w.Staying > 0 {
+		text += fmt.Sprintf(", of which you must stop or move %d", w.Staying)
+	}
+	return text + "."
+}

@@ -1,0 +1,38 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
+)
+
+func TestGPUsAreAwaitedOnlyByAGangThatTheirReleaseWouldHelp(t *testing.T) {
+	for name, test := range map[string]struct {
+		team, other queue.Spec
+		waiter      workload
+		isAwaited   bool
+	}{
+		"lacks the node":            {waiter: onePod("waiter", "other", 8, 0, "n0"), isAwaited: true},
+		"lacks any node":            {waiter: onePod("waiter", "other", 8, 0), isAwaited: true},
+		"lacks another node":        {waiter: onePod("waiter", "other", 8, 0, "n1")},
+		"fits no node":              {waiter: onePod("waiter", "other", 9, 0)},
+		"lacks the queue's quota":   {team: queue.Spec{Capability: gpusOf(4)}, waiter: onePod("waiter", "team", 2, 0), isAwaited: true},
+		"lacks another queue's":     {other: queue.Spec{Capability: gpusOf(4)}, waiter: onePod("waiter", "other", 4, 0)},
+		"is at the limit of a user": {team: queue.Spec{MaxPerUser: gpusOf(4)}, waiter: onePod("waiter", "team", 2, 0), isAwaited: true},
+	} {
+		c := &site{steady: newSteady(t.Fatalf)}
+		c.nodes(2, 32, 8)
+		test.team.Name, test.other.Name, test.team.IdleGPUTimeout = "team", "other", new(time.Hour)
+		c.queues(test.team, test.other)
+		holder := c.submit(onePod("holder", "team", 4, 0, "n0"))
+		c.submit(onePod("neighbor", "other", 4, 0, "n1"))
+		c.submit(test.waiter)
+		c.want(1, 1, 0)
+		want := core.HeldGPUs{Whole: 4, AreAwaited: test.isAwaited, Idle: queue.IdleGPUs{Timeout: time.Hour}}
+		if got := core.GPUsOf(c.Machine, holder.id()); got != want {
+			t.Errorf("a gang that %s: got %+v, want %+v", name, got, want)
+		}
+	}
+}

@@ -1,0 +1,206 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/window"
+)
+
+// A window enters each decision as the closed nodes of a request. A gang that needs closed nodes is inadmissible, like a gang that is
+// too big, and keeps its position until the windows change. A gang that is still on the nodes leaves with a notice, whose period can
+// be zero. Disruption budgets and long termination grace periods therefore cannot delay a window.
+
+// setWindows replaces all windows. One event has them all, because a large gang must see the nodes of a window return together.
+func setWindows(m *Machine, all []window.Window) {
+	nodes := m.book.Empty().Rows
+	m.windows = window.NewCalendar(all, nodes)
+	for i := range nodes {
+		name := nodes[i].Node.Name
+		m.book.SetWithdrawn(name, m.windows.IsInMaintenance(name))
+	}
+	m.book.NoteNodeRules()
+	for _, id := range ordered.Keys(m.groups) {
+		m.touch(m.groups[id])
+	}
+	m.nothingToOffer = false
+}
+
+// noteWindowsOf applies the windows to a new or changed node.
+func noteWindowsOf(m *Machine, n *cluster.Node) {
+	if !m.windows.SetNode(n) {
+		return
+	}
+	m.book.SetWithdrawn(n.Name, m.windows.IsInMaintenance(n.Name))
+	for id := range m.book.GangsOn([]string{n.Name}) {
+		if g := m.groups[id]; g != nil {
+			m.touch(g)
+		}
+	}
+}
+
+// staysInWindows reports whether windows do not evict a gang. Services, VMs and notebooks need a person who picks the moment.
+func (g *group) staysInWindows() bool {
+	return g.decl.RunsForever || g.isNonPreemptible() || g.phase == Waiting && g.wantsNonPreemptible()
+}
+
+// stay describes a gang for package window.
+func (g *group) stay() *window.Stay {
+	name, queues := g.queueName(), g.queues
+	s := &window.Stay{IsIn: func(above string) bool { return queues.IsIn(name, above) }}
+	if !g.staysInWindows() {
+		s.Notice = queues.Notice(name)
+	}
+	if g.phase == Waiting {
+		s.Runtime = g.expectedRuntime()
+	} else if end, known := g.expectedEnd(); known && end.After(g.now) {
+		s.End = end
+	}
+	return s
+}
+
+// addWindows closes the nodes of the windows in a request.
+func (g *group) addWindows(r *planner.Request) {
+	if len(g.windows.Current) == 0 {
+		return
+	}
+	calendar, s := g.windows, g.stay()
+	r.ClosedAt = func(at time.Time) func(string) bool { return calendar.Closed(s, at) }
+	r.Closed = r.ClosedAt(g.now)
+}
+
+// avoidedForWindows returns window.Calendar.Avoided for a gang.
+func (g *group) avoidedForWindows() func(node string) bool {
+	if len(g.windows.Current) == 0 {
+		return nil
+	}
+	return g.windows.Avoided(g.stay(), g.now)
+}
+
+// windowKey returns window.Calendar.Key for a gang.
+func (g *group) windowKey() (key []byte, until time.Time) {
+	if len(g.windows.Current) == 0 {
+		return nil, until
+	}
+	return g.windows.Key(g.stay(), g.now)
+}
+
+// recheckAtNextWindow makes a gang that waits for capacity plan again when more nodes close.
+func recheckAtNextWindow(m *Machine, g *group) {
+	if _, at := g.windowKey(); !at.IsZero() && (g.recheckAt.IsZero() || at.Before(g.recheckAt)) {
+		g.recheckAt = at
+		m.alarmAt(g, at)
+	}
+}
+
+// nodesInWindows returns the nodes that a member must not choose instead of its planned node.
+func (g *group) nodesInWindows(planned string) (nodes []string) {
+	if len(g.windows.Current) == 0 {
+		return nil
+	}
+	s := g.stay()
+	closed, avoided := g.windows.Closed(s, g.now), g.windows.Avoided(s, g.now)
+	if avoided != nil && (avoided(planned) || g.veto != gang.Veto{}) {
+		avoided = nil
+	}
+	if closed == nil && avoided == nil {
+		return nil
+	}
+	for _, row := range g.book.Empty().Rows {
+		if name := row.Node.Name; closed != nil && closed(name) || avoided != nil && avoided(name) {
+			nodes = append(nodes, name)
+		}
+	}
+	return nodes
+}
+
+// firstWindowOn returns the first window on a node that a gang does not own, or nil.
+func (g *group) firstWindowOn(node string, s *window.Stay) (first *window.Window) {
+	for _, w := range g.windows.On(node) {
+		if (first == nil || w.Start.Before(first.Start)) && !s.Owns(w) {
+			first = w
+		}
+	}
+	return first
+}
+
+// dueWindows returns a function that finds the window for which a gang must leave a node now, or nil. The function sets an alarm
+// for a later window.
+func dueWindows(m *Machine, g *group) func(node string) *window.Window {
+	s := g.stay()
+	return func(node string) *window.Window {
+		w := g.firstWindowOn(node, s)
+		if w != nil && s.LeavesAt(w).After(m.now) {
+			m.alarmAt(g, s.LeavesAt(w))
+			return nil
+		}
+		return w
+	}
+}
+
+// isDueToLeave reports whether a window needs the node of one of the given members now.
+func isDueToLeave(m *Machine, g *group, members ...*member) bool {
+	if len(m.windows.Current) == 0 || g.staysInWindows() {
+		return false
+	}
+	due := dueWindows(m, g)
+	return slices.ContainsFunc(members, func(mem *member) bool { return mem.runs() && due(mem.node) != nil })
+}
+
+// freeSlotsInWindows gives up the capacity that a started gang holds for future pods on the nodes that it must leave.
+func freeSlotsInWindows(m *Machine, g *group) {
+	if len(m.windows.Current) == 0 {
+		return
+	}
+	due := dueWindows(m, g)
+	for _, s := range m.book.OfGang(g.decl.ID) {
+		switch mem := m.members[s.Claimant]; {
+		case due(s.Node) == nil:
+		case mem == nil:
+			m.loseSlot(s)
+		case mem.state != bound: // Its binding need not change the gang.
+			m.alarmAt(g, m.now.Add(planInterval))
+		}
+	}
+	if slices.ContainsFunc(m.book.Placeholders(g.decl.ID), func(id ledger.SlotID) bool { return due(m.book.Slot(id).Node) != nil }) {
+		m.closeReserve(g)
+	}
+}
+
+// leaveWindows gives notice to the members of a started gang whose nodes a window needs. Optional members leave alone, and so do
+// members that their gang replaces after they have drained, such as Spark executors. Any other member takes its gang along.
+func leaveWindows(m *Machine, g *group) {
+	if len(m.windows.Current) == 0 || g.staysInWindows() {
+		return
+	}
+	due, alone := dueWindows(m, g), map[gang.PodID]*window.Window{}
+	for _, mem := range g.order {
+		w := due(mem.node)
+		if w == nil || !mem.runs() || mem.evicting {
+			continue
+		}
+		if slot := m.book.ClaimedBy(mem.ID); !mem.Drains && (slot == nil || !slot.Elastic) {
+			m.giveNotice(g, &preemption.Unit{Whole: true, Pods: []preemption.Pod{{ID: mem.ID}}}, evictedFor(w))
+			return
+		}
+		if !mem.isOnNotice() {
+			alone[mem.ID] = w
+		}
+	}
+	for _, id := range ordered.Keys(alone) {
+		m.giveNotice(g, &preemption.Unit{Pods: []preemption.Pod{{ID: id}}}, evictedFor(alone[id]))
+	}
+}
+
+func evictedFor(w *window.Window) string {
+	if len(w.Queues) == 0 {
+		return "evicted for the maintenance window " + w.String()
+	}
+	return "evicted for the reservation " + w.String()
+}

@@ -1,0 +1,188 @@
+package core_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
+)
+
+func (s *steady) addWindow(in, length time.Duration, queues []string, nodes ...string) window.Window {
+	w := window.Window{Name: fmt.Sprint("window-", len(s.Windows)), Start: s.Now.Add(in), End: s.Now.Add(in + length), Queues: queues, Lead: time.Hour}
+	if len(nodes) > 0 {
+		w.Nodes = onNodes(gang.Shape{}, nodes...).Affinity[0]
+	}
+	s.SetWindows(append(s.Windows, w)...)
+	return w
+}
+
+func admits(w *window.Window, queue string) bool {
+	return slices.ContainsFunc(w.Queues, func(name string) bool { return strings.HasPrefix(queue, name) })
+}
+
+// newSiteWithWindows is like newSite, with windows that can overlap. It fails as soon as a pod of another queue is on the nodes of
+// an active window, or a window evicts a gang twice.
+func newSiteWithWindows(t *rapid.T) *site {
+	c := newSite(t)
+	for range c.number("windows", 1, 3) {
+		var queues []string
+		if c.chance("reservation", 1) {
+			queues = []string{rapid.SampledFrom(c.leaves).Draw(t, "owner")[:2]}
+		}
+		in, length := time.Duration(c.number("start", 7, 90))*time.Minute, time.Duration(c.number("length", 5, 60))*time.Minute
+		t.Logf("%+v", c.addWindow(in, length, queues, rapid.SampledFrom(c.pools).Draw(t, "nodes")...))
+	}
+	observe, evicted := c.Observe, map[string]time.Time{}
+	c.Observe = func(e core.Stamped, out []core.Decision) {
+		observe(e, out)
+		for id, node := range c.Bound {
+			for i := range c.Windows {
+				if w := &c.Windows[i]; !c.Now.Before(w.Start) && c.Now.Before(w.End) && w.Selects(node, nil) && !admits(w, c.of[id].queue) {
+					c.fail("%s runs on %s during %s\n%s", id, node, w, c.describe())
+				}
+			}
+		}
+		for _, d := range out {
+			if set, is := d.(core.SetNotice); is && set.Notice.Whole && strings.Contains(set.Notice.Reason, "window-") {
+				key := string(set.Gang) + set.Notice.Reason
+				if at, was := evicted[key]; was && at.Before(c.Members[set.Pod].Created) {
+					c.fail("evicted twice: %s\n%s", key, c.describe())
+				}
+				evicted[key] = c.Now
+			}
+		}
+	}
+	return c
+}
+
+// isOpen reports whether the windows let a workload start on a node within the next minute.
+func (c *site) isOpen(w *workload, node string) bool {
+	needs := w.runtime + 2*time.Minute
+	for name, spec := range c.Queues {
+		if spec.Notice != nil && strings.HasPrefix(w.queue, name) {
+			needs = w.runtime + 2*time.Minute + *spec.Notice
+		}
+	}
+	return !slices.ContainsFunc(c.Windows, func(in window.Window) bool {
+		return in.Applies() && in.Selects(node, nil) && !admits(&in, w.queue) && c.Now.Add(needs).After(in.Start)
+	})
+}
+
+func TestGuaranteeOfBackfillWithWindows(t *testing.T) { checkBackfill(t, newSiteWithWindows) }
+func TestGuaranteeOfAStartWithWindows(t *testing.T)   { checkStart(t, newSiteWithWindows) }
+func TestGuaranteeOfPromisesWithWindows(t *testing.T) { checkPromises(t, newSiteWithWindows) }
+func TestGuaranteeThatEvictionsEndWithWindows(t *testing.T) {
+	checkThatEvictionsEnd(t, newSiteWithWindows)
+}
+
+func newWindowSite(t *testing.T, nodes int) *site {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(nodes, 32, 8)
+	c.queues(queue.Spec{Name: "team", Backfill: true}, queue.Spec{Name: "saves", Backfill: true, Notice: new(5 * time.Minute)})
+	return c
+}
+
+func TestNodesRunWorkThatEndsInTimeUntilTheirWindow(t *testing.T) {
+	c := newWindowSite(t, 1)
+	in := c.addWindow(50*time.Minute, time.Hour, nil)
+	long := c.submit(onePod("long", "team", 8, time.Hour))
+	unknown := c.submit(onePod("unknown", "team", 1, 0))
+	c.submit(onePod("short", "team", 4, 40*time.Minute))
+	saves := c.submit(onePod("saves", "saves", 2, 2*time.Hour))
+	c.want(0, 0, 1, 1)
+	c.wantMessage(long, "waiting for nodes that are reserved by the window window-0")
+	c.wantMessage(long, "Its runtime of 1h does not end before the window")
+	c.wantMessage(unknown, "declares a runtime")
+	r, _ := c.Machine.Record(long.id())
+	if f := c.predict(new(onePod("", "team", 8, time.Hour))); r.Verdict.Code != gang.InWindow || f.Verdict.String() != r.Verdict.String() ||
+		!r.Start.Estimate.Equal(in.End) || !f.Start.At.Equal(in.End) {
+		t.Errorf("got %+v and the prediction %+v", r, f)
+	}
+	c.run(in.Start.Sub(c.Now) - 5*time.Minute)
+	c.Restart()
+	c.wantMessage(saves, "evicted for the maintenance window")
+	c.run(4 * time.Minute)
+	c.want(0, 0, 0, 1)
+	c.run(time.Minute)
+	c.want(0, 0, 0, 0)
+	c.wantEvictions(1)
+	c.run(3 * time.Hour)
+	if long.started.IsZero() || unknown.created != 1 {
+		t.Errorf("jobs are left after the window\n%s", c.describe())
+	}
+}
+
+func TestAWindowEvictsWholeGangsAndOptionalMembersAlone(t *testing.T) {
+	c := newWindowSite(t, 4)
+	c.submit(workload{name: "gang", queue: "team", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 8), "n0", "n1")})
+	elastic := c.submit(workload{name: "elastic", queue: "team", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 8), "n2", "n3")})
+	elastic.replicas++
+	c.run(time.Minute)
+	c.addWindow(time.Minute, 2*time.Hour, nil, "n0", c.Bound["elastic-002"])
+	c.wantEvictions(3)
+	c.want(0, 1)
+	c.run(2 * time.Hour)
+	c.want(2, 2)
+}
+
+func TestDeletingAWindowWithdrawsItsNotices(t *testing.T) {
+	c := newWindowSite(t, 1)
+	c.submit(onePod("job", "saves", 8, 0))
+	c.addWindow(0, time.Hour, nil)
+	if c.run(time.Minute); c.notices != 1 {
+		t.Errorf("got %d notices", c.notices)
+	}
+	c.SetWindows()
+	c.wantEvictions(0)
+}
+
+func TestAReservationAdmitsItsQueueWhichPrefersIt(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.addWindow(0, time.Hour, []string{"team"}, "n1")
+	c.submit(onePod("owner", "team", 8, 0))
+	c.submit(onePod("other", "saves", 8, 0))
+	if c.want(1, 1); c.Bound["owner-001"] != "n1" {
+		t.Errorf("got %v", c.Bound)
+	}
+}
+
+func TestQueuesShareTheNodesOutsideAMaintenanceWindow(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.queues(queue.Spec{Name: "other", Backfill: true})
+	c.addWindow(0, 24*time.Hour, nil, "n1")
+	c.submit(workload{name: "first", queue: "team", replicas: 16, shape: withGPUs(1, 1)})
+	c.submit(workload{name: "second", queue: "other", replicas: 16, shape: withGPUs(1, 1)})
+	c.run(time.Hour)
+	c.want(4, 4)
+}
+
+func TestAWindowIsCheckedAgainstTheWorkloadsOnItsNodes(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.submit(onePod("declared", "team", 1, time.Hour, "n0"))
+	c.submit(onePod("unknown", "saves", 1, 0, "n0"))
+	service := c.submit(onePod("service", "team", 1, 0, "n1"))
+	g := c.Gangs[service.id()]
+	g.RunsForever = true
+	c.Declare(g)
+	c.addWindow(30*time.Minute, time.Hour, []string{"team", "saves"}, "n1")
+	describe := func(nodes ...string) (text string) {
+		r := core.CheckWindow(c.Machine, window.Window{State: window.Upcoming, Nodes: onNodes(gang.Shape{}, nodes...).Affinity[0]})
+		for _, o := range r.Occupants {
+			text += fmt.Sprint(o.Fate, " ")
+		}
+		return fmt.Sprint(text, r.Start.Sub(c.Now).Round(time.Minute), " ", r.EmptyAt.Equal(r.Start), " ", len(r.Conflicts))
+	}
+	if got, want := describe("n0")+", "+describe("n1", "missing"), "Ends Evicted 1h0m0s true 0, Stays 1m0s false 2"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	c.addWindow(time.Minute, time.Hour, nil, "n1")
+	c.wantEvictions(0)
+}

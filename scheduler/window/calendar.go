@@ -1,0 +1,93 @@
+package window
+
+import (
+	"slices"
+	"time"
+
+	"muster.sh/muster/scheduler/cluster"
+)
+
+// Calendar holds the windows, and finds those of a node. The zero value has no windows.
+type Calendar struct {
+	// All lists the windows in every state, and Current those that apply.
+	All     []Window
+	Current []*Window
+	onNode  map[string][]*Window
+}
+
+// NewCalendar returns the calendar of the given windows and nodes.
+func NewCalendar(all []Window, nodes []cluster.Row) *Calendar {
+	c := &Calendar{All: all, onNode: map[string][]*Window{}}
+	for i := range all {
+		if all[i].Applies() {
+			c.Current = append(c.Current, &all[i])
+		}
+	}
+	for i := range nodes {
+		c.SetNode(nodes[i].Node)
+	}
+	return c
+}
+
+// SetNode finds the windows of a new or changed node, and reports whether they have changed.
+func (c *Calendar) SetNode(n *cluster.Node) bool {
+	var on []*Window
+	for _, w := range c.Current {
+		if w.Selects(n.Name, n.Labels) {
+			on = append(on, w)
+		}
+	}
+	if slices.Equal(on, c.onNode[n.Name]) {
+		return false
+	}
+	c.onNode[n.Name] = on
+	return true
+}
+
+// On returns the windows that apply to a node.
+func (c *Calendar) On(node string) []*Window { return c.onNode[node] }
+
+// IsInMaintenance reports whether no gang may use a node now.
+func (c *Calendar) IsInMaintenance(node string) bool {
+	return slices.ContainsFunc(c.onNode[node], func(w *Window) bool { return w.State == Active && len(w.Queues) == 0 })
+}
+
+// Nodes returns a test for the nodes that have a matching window, or nil if no window matches.
+func (c *Calendar) Nodes(matches func(*Window) bool) func(node string) bool {
+	if !slices.ContainsFunc(c.Current, matches) {
+		return nil
+	}
+	return func(node string) bool { return slices.ContainsFunc(c.onNode[node], matches) }
+}
+
+// Closed returns a test for the nodes that take no new pods of a gang at a time, or nil if there are none.
+func (c *Calendar) Closed(s *Stay, at time.Time) func(node string) bool {
+	return c.Nodes(func(w *Window) bool { return s.IsClosed(w, at) })
+}
+
+// Avoided returns a test for the nodes that a gang should use only if it fits nowhere else, or nil if there are none. A gang prefers
+// the nodes that are reserved for it now, and otherwise avoids those that it would have to leave.
+func (c *Calendar) Avoided(s *Stay, now time.Time) func(node string) bool {
+	if own := c.Nodes(func(w *Window) bool { return w.State == Active && s.Owns(w) }); own != nil {
+		return func(node string) bool { return !own(node) }
+	}
+	return c.Nodes(func(w *Window) bool {
+		return s.Notice > 0 && !now.Before(s.OutlastsFrom(w)) && now.Before(s.ClosesAt(w)) && !s.Owns(w)
+	})
+}
+
+// Key returns a value that is equal for gangs to which the same windows are closed now, and the next time at which it changes, or
+// the zero time.
+func (c *Calendar) Key(s *Stay, now time.Time) (key []byte, until time.Time) {
+	key = make([]byte, (len(c.Current)+7)/8)
+	for i, w := range c.Current {
+		switch at := s.ClosesAt(w); {
+		case s.Owns(w):
+		case !now.Before(at):
+			key[i/8] |= 1 << (i % 8)
+		case until.IsZero() || at.Before(until):
+			until = at
+		}
+	}
+	return key, until
+}
