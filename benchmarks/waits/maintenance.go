@@ -26,7 +26,7 @@ func NewMaintenanceCommand() *cobra.Command {
 		Use:   "maintenance",
 		Short: "Compare the GPU time that cordoning, draining and a window waste before maintenance",
 		Long: `The traces are replayed as by "waits", in real time and with declared runtimes. Maintenance begins after
-six days. The table shows the GPU hours that are idle or lost until then, beyond those of a replay without
+six days. The table shows the GPU hours that are idle or lost until then, compared with a replay without
 maintenance. Nodes are cordoned at the last moment that lets all their jobs end, which needs hindsight.
 Draining evicts the jobs at the start. With a notice, jobs save their work in one minute.`,
 		Args: cobra.NoArgs,

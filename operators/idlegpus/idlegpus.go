@@ -107,7 +107,8 @@ func (r *releaser) review(ctx context.Context, c candidate, maySuspend bool, now
 	}
 	next := warningFor(&job, held, now)
 	warning := cmp.Or(r.warned[c], jobview.IdleGPUsOf(o))
-	hasChanged := warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At) && !(warning.Deadline.IsZero() && next.Deadline.IsZero())
+	areReports := warning.Deadline.IsZero() && next.Deadline.IsZero()
+	hasChanged := !areReports && warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At)
 	if hasChanged || warning.Generation > 0 || warning.At.After(now) || !warning.Until.After(now) {
 		warning = next
 		r.events.Eventf(o, nil, corev1.EventTypeWarning, "GPUsIdle", "Reconcile", "%s", warning.Message)
@@ -186,13 +187,16 @@ func suspensionOf(job *jobview.Job) string {
 	return "suspended"
 }
 
-func (r *releaser) suspend(ctx context.Context, c candidate, job *jobview.Job, o *unstructured.Unstructured, held *explainv1.HeldGPUs) error {
+func (r *releaser) suspend(
+	ctx context.Context, c candidate, job *jobview.Job, o *unstructured.Unstructured, held *explainv1.HeldGPUs,
+) error {
 	patch, command := map[string]any{"spec": map[string]any{"stopped": true}}, "muster notebook start "+c.name
 	if job.Kind != jobview.Notebook {
 		patch, command = job.Suspension(true, "").Patch, "muster resume "+job.Name()
 	}
 	record := jobview.IdleGPUs{Job: o.GetUID(), At: r.warned[c].Deadline, Generation: o.GetGeneration() + 1, Message: fmt.Sprintf(
-		"%s because %s while another job waited. To continue, run: %s -n %s", suspensionOf(job), describeIdle(held, "were"), command, c.namespace)}
+		"%s because %s while another job waited. To continue, run: %s -n %s",
+		suspensionOf(job), describeIdle(held, "were"), command, c.namespace)}
 	if err := r.record(ctx, o, &record, patch); err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type Occupant struct {
 	Conflict string
 }
 
-// Fate is what happens to a gang on the nodes of a window.
+// Fate is the outcome for a gang on the nodes of a window.
 type Fate string
 
 // The fates.
@@ -132,7 +132,8 @@ func earliestWindow(now time.Time, gangs []*group) time.Time {
 
 func (g *group) asOccupant(w *window.Window) Occupant {
 	s := g.stay()
-	o := Occupant{Owner: g.decl.Owner, Queue: g.queueName(), Fate: IsEvicted, GoneAt: latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace)}
+	o := Occupant{Owner: g.decl.Owner, Queue: g.queueName(), Fate: IsEvicted}
+	o.GoneAt = latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace)
 	switch endsInTime := !s.End.IsZero() && !s.End.After(s.LeavesAt(w)); {
 	case g.isOnNotice():
 		o.GoneAt = g.eviction.notice.Until.Add(window.Grace)
@@ -147,11 +148,11 @@ func (g *group) asOccupant(w *window.Window) Occupant {
 }
 
 func (g *group) describeStay() string {
-	why := "is not preemptible"
+	owner, why := g.decl.Owner, "is not preemptible"
 	if g.decl.RunsForever {
 		why = "does not end by itself"
 	}
-	return fmt.Sprintf("%s %s/%s %s, and stays on the nodes: stop or move it", g.decl.Owner.Kind, g.decl.Owner.Namespace, g.decl.Owner.Name, why)
+	return fmt.Sprintf("%s %s/%s %s, and stays on the nodes: stop or move it", owner.Kind, owner.Namespace, owner.Name, why)
 }
 
 // conflictsOf returns the conflicts of a window, except for its occupants.

@@ -45,7 +45,7 @@ func noteWindowsOf(m *Machine, n *cluster.Node) {
 	}
 }
 
-// staysInWindows reports whether windows do not evict a gang. Services, VMs and notebooks need a person who picks the moment.
+// staysInWindows reports whether windows do not evict a gang. An administrator chooses when services, VMs and notebooks move.
 func (g *group) staysInWindows() bool {
 	return g.decl.RunsForever || g.isNonPreemptible() || g.phase == Waiting && g.wantsNonPreemptible()
 }

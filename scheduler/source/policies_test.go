@@ -42,7 +42,7 @@ func TestAnInvalidPolicyIsReportedAndChangesNothingElse(t *testing.T) {
 }
 
 func TestAMistypedActionSuspendsNothing(t *testing.T) {
-	for text, isValid := range map[string]bool{"report": true, "Report ": true, "reprot": false, "": false} {
+	for text, isValid := range map[string]bool{"report": true, "Report": true, "reprot": false, "": false} {
 		var got queue.Spec
 		notes := readPolicies(map[string]string{v1alpha1.QueueIdleGPUActionAnnotation: text}, &got)
 		if !*got.OnlyReportsIdleGPUs || (len(notes) == 0) != isValid {

@@ -43,7 +43,8 @@ func (a *API) Handler() http.Handler {
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		writeStatus(w, &explainv1.Problem{
 			Title: "the server could not find the requested resource", Status: http.StatusNotFound,
-			Detail: v1alpha1.GroupVersion.String() + " supports get and list for gangs, queues, nodes and windows, and create for whatifs and windows",
+			Detail: v1alpha1.GroupVersion.String() +
+				" supports get and list for gangs, queues, nodes and windows, and create for whatifs and windows",
 		})
 	})
 	return mux

@@ -7,7 +7,7 @@ import (
 	"muster.sh/muster/scheduler/cluster"
 )
 
-// Calendar holds the windows, and finds those of a node. The zero value has no windows.
+// Calendar holds the windows, indexed by node. The zero value has no windows.
 type Calendar struct {
 	// All lists the windows in every state, and Current those that apply.
 	All     []Window

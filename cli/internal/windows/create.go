@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -112,11 +113,13 @@ func (r *creation) complete(cmd *cobra.Command, nodes []string, now time.Time) (
 	}
 	if r.start != "" {
 		at, err := parseStart(r.start, spec.TimeZone, now)
-		spec.Start = new(metav1.NewTime(at))
+		spec.Start = &metav1.Time{Time: at}
 		return err
 	}
 	return nil
 }
+
+var startLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly}
 
 // parseStart reads a time or a delay.
 func parseStart(text, zone string, now time.Time) (time.Time, error) {
@@ -127,7 +130,7 @@ func parseStart(text, zone string, now time.Time) (time.Time, error) {
 	if text = strings.TrimSpace(text); text == "now" {
 		return now, nil
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly} {
+	for _, layout := range startLayouts {
 		at, err := time.ParseInLocation(layout, text, location)
 		if err == nil && at.Before(now.Add(-time.Minute)) {
 			return at, fmt.Errorf("--start %s has passed; to evict the jobs at once, use --start now", formatTime(at))
@@ -159,7 +162,7 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	if err != nil {
 		return err
 	}
-	if w.Nodes == 0 || len(o.Spec.Nodes) > 0 && w.Nodes < len(unique(o.Spec.Nodes)) {
+	if w.Nodes == 0 || len(o.Spec.Nodes) > 0 && w.Nodes < sets.New(o.Spec.Nodes...).Len() {
 		return fmt.Errorf(`%s; see "muster nodes"`, cmp.Or(append(w.Conflicts, "the window has already ended")...))
 	}
 	if o.Spec.Schedule == "" {
@@ -182,14 +185,6 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 		return nil
 	}
 	return awaitEmpty(ctx, cmd, o.Name, scheduler.Window)
-}
-
-func unique(names []string) map[string]bool {
-	set := map[string]bool{}
-	for _, name := range names {
-		set[name] = true
-	}
-	return set
 }
 
 // awaitEmpty waits until a window is active and no workload of another queue is on its nodes.

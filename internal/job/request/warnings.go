@@ -54,7 +54,8 @@ func (r *Submission) podWarnings(pod *corev1.PodTemplateSpec) (warnings []string
 		warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
 	}
 	if pod.Spec.NodeName != "" {
-		warnings = append(warnings, "the pods set nodeName, so they do not wait in the queue, and the cluster may refuse them; use a nodeSelector")
+		warnings = append(warnings,
+			"the pods set nodeName, so they do not wait in the queue, and the cluster may refuse them; use a nodeSelector")
 	}
 	const alias = "volcano" // the scheduler's second name with replaceVolcano
 	if name := pod.Spec.SchedulerName; r.SchedulerName != "" && !slices.Contains([]string{"", r.SchedulerName, alias}, name) {
