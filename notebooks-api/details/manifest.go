@@ -5,12 +5,12 @@ import (
 	"reflect"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
+	"muster.sh/muster/internal/yamltext"
 )
 
 // manifestOf returns YAML that creates the workload again, or "" if the workload is deleted or cannot be submitted.
@@ -48,7 +48,7 @@ func manifestOf(w *workload) (string, error) {
 		spec, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "jobTemplate", "spec")
 		dropDefaults(spec)
 	}
-	text, err := yaml.Marshal(o.Object)
+	text, err := yamltext.Marshal(o.Object)
 	return string(text), err
 }
 

@@ -10,10 +10,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/yamltext"
 )
 
 const (
@@ -52,7 +52,7 @@ func (c *catalog) serveRules(w http.ResponseWriter, request *http.Request) {
 	var text []byte
 	if err == nil {
 		// vmalert would otherwise round the time of each evaluation down, which delays an alert by up to one interval.
-		text, err = yaml.Marshal(compile(rules, map[string]any{"eval_alignment": false}))
+		text, err = yamltext.Marshal(compile(rules, map[string]any{"eval_alignment": false}))
 	}
 	if err != nil {
 		http.Error(w, "the AlertRules are not loaded yet", http.StatusServiceUnavailable)

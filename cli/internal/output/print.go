@@ -9,7 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/internal/yamltext"
 )
 
 // PrintAs prints a value as JSON or YAML. otherFormats lists the formats that the caller handles itself, so that the
@@ -22,7 +23,7 @@ func PrintAs(out io.Writer, format string, value any, otherFormats ...string) er
 		text, err = json.MarshalIndent(value, "", "  ")
 		text = append(text, '\n')
 	case "yaml":
-		text, err = yaml.Marshal(value)
+		text, err = yamltext.Marshal(value)
 	default:
 		return fmt.Errorf("invalid output format %q: use %s or yaml", format, strings.Join(append(otherFormats, "json"), ", "))
 	}
@@ -40,7 +41,7 @@ func PrintAll(out io.Writer, objects []client.Object) error {
 		if err != nil {
 			return err
 		}
-		text, err := yaml.Marshal(content)
+		text, err := yamltext.Marshal(content)
 		if err != nil {
 			return err
 		}

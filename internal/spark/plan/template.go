@@ -8,7 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/internal/yamltext"
 )
 
 const (
@@ -49,7 +50,7 @@ func (p *planner) executorTemplate(r role) (string, error) {
 		return "", nil
 	}
 	pod.APIVersion, pod.Kind = "v1", "Pod"
-	text, err := yaml.Marshal(pod)
+	text, err := yamltext.Marshal(pod)
 	if err != nil {
 		return "", field.Invalid(r.path.Child("template"), "", fmt.Sprintf("cannot be encoded: %v", err))
 	}
