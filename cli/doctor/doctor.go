@@ -120,6 +120,7 @@ var checks = []struct {
 	{"OtherOperators", (*examination).otherOperators},
 	{"Queues", (*examination).queues},
 	{"Flavors", (*examination).flavors},
+	{"Windows", (*examination).windows},
 	{"NUMAZones", (*examination).zones},
 	{"Webhooks", (*examination).webhooks},
 	{"Pods", (*examination).pods},

@@ -191,6 +191,7 @@ func (w *world) examine(t *testing.T, checks ...string) []string {
 		alertRules: "AlertRuleList", gatewayResource: "GatewayList", routeResource: "HTTPRouteList",
 		addressPoolResource: "IPAddressPoolList", metalLBStateResource: "ConfigurationStateList", ipPoolResource: "IPPoolList",
 		v1alpha1.ColocationStateResource: "ColocationStateList", v1alpha1.FlavorResource: "FlavorList",
+		v1alpha1.NodeWindowResource: "NodeWindowList",
 	}
 	for _, kind := range workloads {
 		kinds[kind.resource] = kind.resource.Resource + "List"

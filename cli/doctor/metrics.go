@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
@@ -103,6 +104,8 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 		if in.Metrics.URL != "" {
 			found = append(found, e.checkStore(ctx, in)...)
 			found = append(found, e.otherStoreOfAPI(in)...)
+		} else {
+			found = append(found, e.queuesThatNeedAStore()...)
 		}
 		if address := in.Microservices.Prometheus.URL; address != "" && address != in.Metrics.URL {
 			if _, err := e.query(ctx, in.namespace, config.Metrics{URL: address}, "vector(1)", ""); err != nil {
@@ -112,6 +115,22 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 		}
 	}
 	return found, err
+}
+
+// queuesThatNeedAStore reports the queues that release idle GPUs, in an installation without a metrics store.
+func (e *examination) queuesThatNeedAStore() (found []Finding) {
+	queues, err := e.queueList()
+	if err != nil {
+		return nil // The check Queues reports the error.
+	}
+	for _, q := range queues.Items {
+		if timeout := q.GetAnnotations()[v1alpha1.QueueIdleGPUTimeoutAnnotation]; timeout != "" && timeout != "0" {
+			found = append(found, Finding{
+				Level: Warning, Problem: "Queue " + q.GetName() + " cannot release idle GPUs, because there is no metrics store.", Fix: metricsGuide,
+			})
+		}
+	}
+	return found
 }
 
 var storeFlag = regexp.MustCompile(`--prometheus[= ](\S+)`)

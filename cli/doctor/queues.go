@@ -97,16 +97,22 @@ func namespacesText(names []string) string {
 	return "namespaces " + list(names)
 }
 
-// invalidQueues reports queues whose Accepted condition is false.
+// invalidQueues reports queues whose Accepted condition is false, or has warnings.
 func (t *tenancy) invalidQueues() []Finding {
 	var found []Finding
 	for _, name := range slices.Sorted(maps.Keys(t.queues)) {
 		conditions, _, _ := unstructured.NestedSlice(t.queues[name].Object, "status", "conditions")
 		for _, c := range conditions {
-			if condition, ok := c.(map[string]any); ok && condition["type"] == "Accepted" && condition["status"] == string(metav1.ConditionFalse) {
+			switch condition, _ := c.(map[string]any); {
+			case condition["type"] != "Accepted":
+			case condition["status"] == string(metav1.ConditionFalse):
 				found = append(found, Finding{
 					Level: Fault, Problem: fmt.Sprintf("Nothing can start in queue %s, because it is %s", name, condition["message"]),
 					Fix: "kubectl edit queue " + name,
+				})
+			case condition["message"] != nil && condition["message"] != "":
+				found = append(found, Finding{
+					Level: Warning, Problem: fmt.Sprintf("In queue %s, %s.", name, condition["message"]), Fix: "kubectl edit queue " + name,
 				})
 			}
 		}

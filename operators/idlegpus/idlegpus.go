@@ -36,7 +36,7 @@ const (
 // scheduler answers the queries of this package.
 type scheduler interface {
 	AllQueues(ctx context.Context) ([]explainv1.Queue, error)
-	GPUsOf(ctx context.Context, namespace, pod string) (*explainv1.HeldGPUs, error)
+	GPUsOf(ctx context.Context, namespace, pod string, alsoIdle []string) (*explainv1.HeldGPUs, error)
 }
 
 type releaser struct {
@@ -49,6 +49,8 @@ type releaser struct {
 	namespaces []string
 	// warned holds the warnings of the last round. They outrank the annotations, which tenants can edit.
 	warned map[candidate]jobview.IdleGPUs
+	// idle lists a pod of each workload that could be suspended in the last round, and nextIdle in this round.
+	idle, nextIdle []string
 }
 
 // round warns and suspends workloads. It suspends at most one, because that may be enough for the waiting gangs.
@@ -68,6 +70,7 @@ func (r *releaser) round(ctx context.Context, isEnabled bool, now time.Time) err
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(r.warned[a].At.Compare(r.warned[b].At), cmp.Compare(a.uid, b.uid))
 	})
+	r.idle, r.nextIdle = r.nextIdle[:min(len(r.nextIdle), explainv1.MaxAlsoIdle)], nil
 	maySuspend := true
 	for _, c := range all {
 		if len(r.namespaces) > 0 && !slices.Contains(r.namespaces, c.namespace) {
@@ -127,7 +130,7 @@ func (r *releaser) idleGPUsOf(ctx context.Context, job *jobview.Job, now time.Ti
 	if len(pods) == 0 {
 		return nil, err
 	}
-	held, err := r.scheduler.GPUsOf(ctx, namespace, pods[0].Name)
+	held, err := r.scheduler.GPUsOf(ctx, namespace, pods[0].Name, r.idle)
 	if err != nil || held == nil || held.Idle == nil || held.HasShares || !held.AreAwaited {
 		return nil, err
 	}
@@ -142,6 +145,9 @@ func (r *releaser) idleGPUsOf(ctx context.Context, job *jobview.Job, now time.Ti
 	idle, err := countIdle(ctx, r.store, pods, timeout, now)
 	if idle == 0 || idle < max(held.Whole, requested) {
 		return nil, err
+	}
+	if !held.Idle.OnlyReports && canSuspend(job) {
+		r.nextIdle = append(r.nextIdle, namespace+"/"+pods[0].Name)
 	}
 	return held, err
 }
@@ -163,20 +169,20 @@ func canSuspend(job *jobview.Job) bool {
 }
 
 func describeIdle(held *explainv1.HeldGPUs, verb string) string {
-	return "its GPUs " + verb + " idle for " + timespan.Format(time.Duration(held.Idle.TimeoutSeconds)*time.Second)
+	return "its GPUs " + verb + " idle for at least " + timespan.Format(time.Duration(held.Idle.TimeoutSeconds)*time.Second)
 }
 
 func warningFor(job *jobview.Job, held *explainv1.HeldGPUs, now time.Time) jobview.IdleGPUs {
 	now = now.UTC().Truncate(time.Second)
 	w := jobview.IdleGPUs{Job: job.Object.GetUID(), At: now, Until: now.Add(warningLife)}
 	w.Message = describeIdle(held, "have been") + ", and another job waits for them. "
-	if held.Idle.OnlyReports || !canSuspend(job) {
+	if held.Idle.OnlyReports || !canSuspend(job) || !held.WouldSuffice {
 		w.Message += "Stop it if you do not need them"
 		return w
 	}
 	w.Deadline = now.Add(min(time.Duration(held.Idle.TimeoutSeconds)*time.Second, longestWarning))
 	w.Until = w.Deadline.Add(warningLife)
-	w.Message += "Unless it uses them, it will be " + suspensionOf(job) + " at " + w.Deadline.Format("15:04:05 UTC")
+	w.Message += "Unless it uses them, it will be " + suspensionOf(job) + " after " + w.Deadline.Format("15:04:05 UTC")
 	return w
 }
 

@@ -30,7 +30,7 @@ import (
 type gangs map[string]*explainv1.HeldGPUs
 
 func (gangs) AllQueues(context.Context) ([]explainv1.Queue, error) { return nil, nil }
-func (g gangs) GPUsOf(_ context.Context, _, pod string) (*explainv1.HeldGPUs, error) {
+func (g gangs) GPUsOf(_ context.Context, _, pod string, _ []string) (*explainv1.HeldGPUs, error) {
 	return g[pod], nil
 }
 
@@ -59,10 +59,12 @@ var scenarios = map[string]scenario{
 	"busy-again":   {second: during(40, 41, 80), want: "rwrr"},
 	"gap":          {second: during(20, 23, -1), want: "rrrr"},
 	"samples-end":  {second: during(42, 60, -1), want: "rwrr"},
+	"outage":       {second: during(46.1, 60, -1), want: "rwwr"},
 	"one-unknown":  {second: during(0, 60, -1), want: "rrrr"},
 	"mig":          {labels: `,GPU_I_ID="7"`, want: "rrrr"},
 	"shares":       {change: func(h *explainv1.HeldGPUs) { h.HasShares = true }, want: "rrrr"},
 	"nobody-waits": {change: func(h *explainv1.HeldGPUs) { h.AreAwaited = false }, want: "rrrr"},
+	"too-few":      {change: func(h *explainv1.HeldGPUs) { h.WouldSuffice = false }, want: "rwww"},
 	"no-policy":    {change: func(h *explainv1.HeldGPUs) { h.Idle = nil }, want: "rrrr"},
 	"only-reports": {change: func(h *explainv1.HeldGPUs) { h.Idle.OnlyReports = true }, want: "rwww"},
 }
@@ -95,7 +97,7 @@ func (s *scenario) add(t *testing.T, name string, start time.Time, cluster clien
 			fmt.Fprintf(samples, "DCGM_FI_DEV_GPU_UTIL{%s,UUID=\"second\"%s} %g %d\n", of, s.labels, value, at)
 		}
 	}
-	held := &explainv1.HeldGPUs{Whole: 2, AreAwaited: true, Idle: &explainv1.IdleGPUPolicy{TimeoutSeconds: 1800}}
+	held := &explainv1.HeldGPUs{Whole: 2, AreAwaited: true, WouldSuffice: true, Idle: &explainv1.IdleGPUPolicy{TimeoutSeconds: 1800}}
 	if s.change != nil {
 		s.change(held)
 	}

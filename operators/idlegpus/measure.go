@@ -46,7 +46,9 @@ func countIdle(ctx context.Context, s store, pods []corev1.Pod, period time.Dura
 	series := fmt.Sprintf(`%s{namespace=%q,pod=~%q`, gpureport.Utilization, pods[0].Namespace, strings.Join(names, "|"))
 	minutes := int(period / time.Minute)
 	found, err := s.Instant(ctx, fmt.Sprintf(
-		`count(count_over_time((max by (UUID) (count_over_time(%[1]s,GPU_I_ID=""}[1m])) > 0)[%[2]dm:1m]) >= %[2]d)`+
+		`count(count_over_time((max by (UUID) (count_over_time(%[1]s,GPU_I_ID=""}[1m])) > 0)[%[2]dm:1m]) >= %[2]d`+
+			// The minutes are aligned to the clock, and can omit the end of the period.
+			` and on (UUID) (count_over_time(%[1]s}[45s]) > 0))`+
 			` unless on () (max(max_over_time(%[1]s}[%[3]ds])) > 0)`, series, minutes, int(period.Seconds())), now)
 	if len(found) == 0 {
 		return 0, err

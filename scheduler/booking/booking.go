@@ -64,16 +64,42 @@ type Booking struct {
 // If the planner cannot solve the request exactly, the result can be later than the true earliest time, but the request
 // always fits at the returned time.
 func (f *Future) Earliest(r planner.Request) (Booking, bool) {
-	for { // Nodes only close over time, so each round excludes more of them.
-		b, found := f.earliest(r)
-		if r = r.At(b.At); !found || r.Closed == nil || !slices.ContainsFunc(b.On, r.Closed) {
+	b, found := f.earliestOnOpenNodes(r, time.Time{})
+	if r.Gaps == nil {
+		return b, found
+	}
+	const maxGaps = 8
+	from := r.Gaps.Next(time.Time{})
+	for range maxGaps {
+		if found && !b.At.After(from) {
+			break
+		}
+		free, fits := f.earliest(r.Eventually(), from)
+		if !fits {
+			break
+		}
+		if later, ok := f.earliestOnOpenNodes(r.At(from), from); ok && (!found || later.At.Before(b.At)) {
+			b, found = later, true
+		}
+		from = r.Gaps.Next(free.At)
+	}
+	return b, found
+}
+
+// earliestOnOpenNodes is like earliest, but avoids the nodes that are closed at the start that it finds.
+func (f *Future) earliestOnOpenNodes(r planner.Request, from time.Time) (Booking, bool) {
+	for { // Each round excludes more nodes.
+		b, found := f.earliest(r, from)
+		before, then := r.Closed, r.At(b.At).Closed
+		if !found || then == nil || !slices.ContainsFunc(b.On, then) {
 			return b, found
 		}
+		r.Closed = func(node string) bool { return then(node) || before != nil && before(node) }
 	}
 }
 
-// earliest is like Earliest, but assumes that no more nodes close.
-func (f *Future) earliest(r planner.Request) (Booking, bool) {
+// earliest is like Earliest, but assumes that no nodes close or open. The start is not before from, which can be zero.
+func (f *Future) earliest(r planner.Request, from time.Time) (Booking, bool) {
 	var shares []planner.Share
 	fits := func(ended int) bool {
 		found, v := planner.Plan(f.after(ended).View(), r)
@@ -84,18 +110,24 @@ func (f *Future) earliest(r planner.Request) (Booking, bool) {
 		return true
 	}
 	forQuota := sort.Search(len(f.Endings)+1, func(ended int) bool { return f.HasQuota(f.Endings[:ended]) })
+	before := 0
+	if !from.IsZero() {
+		before = f.endedBy(from)
+	}
 	switch {
 	case forQuota == 0 && len(r.Wants) == 0:
 		return Booking{Found: true}, true
-	case max(forQuota, 1) > len(f.Endings):
+	case !from.IsZero() && forQuota <= before && fits(before):
+		return f.book(&r, from, shares), true
+	case max(forQuota, before+1) > len(f.Endings):
 		return Booking{}, false
 	case len(r.Wants) == 0:
-		return f.book(&r, forQuota, nil), true
+		return f.book(&r, f.Endings[forQuota-1].At, nil), true
 	}
 	// A request usually fits soon after the total free capacity is enough, and an attempt costs more the more gangs have
 	// ended. The search therefore starts there, and doubles its step. The last successful attempt uses the smallest number
 	// of ended gangs, so shares matches the result.
-	low := max(f.least(&r), forQuota)
+	low := max(f.least(&r), forQuota, before+1)
 	high := low
 	for step := 1; !fits(high); step *= 2 {
 		if high == len(f.Endings) {
@@ -104,15 +136,15 @@ func (f *Future) earliest(r planner.Request) (Booking, bool) {
 		low, high = high+1, min(high+step, len(f.Endings))
 	}
 	ended := low + sort.Search(high-low, func(k int) bool { return fits(low + k) })
-	return f.book(&r, ended, shares), true
+	return f.book(&r, f.Endings[ended-1].At, shares), true
 }
 
 // HasQuota reports whether the quota suffices after the given gangs have ended.
 func (f *Future) HasQuota(ended []Ending) bool { return f.Quota == nil || f.Quota.Suffices(ended) }
 
-// book returns the booking of a placement that is possible after the given number of gangs have ended.
-func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Booking {
-	b := Booking{Found: true, At: f.Endings[ended-1].At, Layout: planner.Layout{Wants: r.Wants, Shares: shares}}
+// book returns the booking of a placement that is possible at a time.
+func (f *Future) book(r *planner.Request, at time.Time, shares []planner.Share) Booking {
+	b := Booking{Found: true, At: at, Layout: planner.Layout{Wants: r.Wants, Shares: shares}}
 	for _, s := range shares {
 		b.On = append(b.On, s.Node)
 	}

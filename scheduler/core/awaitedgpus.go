@@ -3,8 +3,12 @@ package core
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -14,11 +18,13 @@ type HeldGPUs struct {
 	HasShares bool
 	// AreAwaited is true if another gang lacks GPUs on the same nodes, or under a limit that they count toward.
 	AreAwaited bool
-	Idle       queue.IdleGPUs
+	// WouldSuffice is true if such a gang could start on them, together with the other idle GPUs.
+	WouldSuffice bool
+	Idle         queue.IdleGPUs
 }
 
-// GPUsOf describes the GPUs that a gang holds.
-func GPUsOf(m *Machine, id gang.ID) (held HeldGPUs) {
+// GPUsOf describes the GPUs that a gang holds. alsoIdle lists the other gangs that can be suspended.
+func GPUsOf(m *Machine, id gang.ID, alsoIdle ...gang.ID) (held HeldGPUs) {
 	g := m.groups[id]
 	if g == nil {
 		return held
@@ -36,12 +42,74 @@ func GPUsOf(m *Machine, id gang.ID) (held HeldGPUs) {
 		}
 	})
 	held.HasShares, held.Idle = charge.Get(resource.GPUMemory) > 0, m.queues.IdleGPUs(g.queueName())
-	for _, other := range m.groups {
-		if held.AreAwaited = other != g && awaitsGPUsOf(m, other, g, nodes); held.AreAwaited {
+	leaving := terminatingGangs(m)
+	idle, tried := slices.Concat(leaving, alsoIdle, []gang.ID{id}), map[[2]any]bool{}
+	for _, waiter := range ordered.Keys(m.groups) {
+		other := m.groups[waiter]
+		if other == g || !awaitsGPUsOf(m, other, g, nodes) {
+			continue
+		}
+		kind := [2]any{other.kinds().request, other.user()}
+		if tried[kind] {
+			continue
+		}
+		tried[kind] = true
+		if _, starts := startsWithout(m, other, leaving); !starts || len(leaving) == 0 {
+			held.AreAwaited, held.WouldSuffice = true, startsOn(m, other, idle, nodes)
+		}
+		if held.WouldSuffice || len(tried) == maxWaitersTried {
 			break
 		}
 	}
 	return held
+}
+
+// maxWaitersTried limits the kinds of waiting gangs that one query plans.
+const maxWaitersTried = 100
+
+// terminatingGangs returns the gangs whose pods are all terminating, as after a suspension.
+func terminatingGangs(m *Machine) (all []gang.ID) {
+	for id, g := range m.groups {
+		if len(g.order) > 0 && !slices.ContainsFunc(g.order, func(mem *member) bool { return !mem.terminating || mem.stuck }) {
+			all = append(all, id)
+		}
+	}
+	return all
+}
+
+// startsOn reports whether a gang could start once the idle gangs are gone, at the latest after the gangs with a known end. If it lacks
+// capacity, it must use one of the given nodes.
+func startsOn(m *Machine, g *group, idle []gang.ID, nodes []string) bool {
+	shares, starts := startsWithout(m, g, idle)
+	if !starts {
+		gone := slices.Clone(idle)
+		for id, other := range m.groups {
+			if other.phase == Started && !other.knownEnd().IsZero() {
+				gone = append(gone, id)
+			}
+		}
+		shares, starts = startsWithout(m, g, gone)
+	}
+	return starts && (shares == nil || slices.ContainsFunc(shares, func(s planner.Share) bool { return slices.Contains(nodes, s.Node) }))
+}
+
+// startsWithout reports whether the end of some gangs removes the obstacle of a waiting gang. If that is capacity, it returns a placement.
+func startsWithout(m *Machine, g *group, ended []gang.ID) ([]planner.Share, bool) {
+	gone := sets.New(ended...)
+	if r := g.overCap(); r != nil {
+		used := r.Used
+		for id := range gone {
+			if other := m.groups[id]; other != nil && other.user() == g.user() && m.queues.IsIn(other.queueName(), r.Queue) {
+				used -= m.book.Charge(id).Get(r.Resource)
+			}
+		}
+		return nil, used+r.Asked <= r.Limit
+	}
+	if lacks := g.quota.lacks; lacks != nil && !lacks.OfCluster() {
+		return nil, m.queues.Future().HasQuota(g.queueName(), g.demand(g.need()), sets.List(gone))
+	}
+	shares, v := planWithout(m.book, m.request(g, g.need()).Request, gone.Has)
+	return shares, v.Code == ""
 }
 
 // awaitsGPUsOf reports whether a gang would come closer to its start if a holder released its GPUs on the given nodes.

@@ -30,9 +30,39 @@ func TestGPUsAreAwaitedOnlyByAGangThatTheirReleaseWouldHelp(t *testing.T) {
 		c.submit(onePod("neighbor", "other", 4, 0, "n1"))
 		c.submit(test.waiter)
 		c.want(1, 1, 0)
-		want := core.HeldGPUs{Whole: 4, AreAwaited: test.isAwaited, Idle: queue.IdleGPUs{Timeout: time.Hour}}
+		want := core.HeldGPUs{Whole: 4, AreAwaited: test.isAwaited, WouldSuffice: test.isAwaited, Idle: queue.IdleGPUs{Timeout: time.Hour}}
 		if got := core.GPUsOf(c.Machine, holder.id()); got != want {
 			t.Errorf("a gang that %s: got %+v, want %+v", name, got, want)
 		}
+	}
+}
+
+func TestIdleGPUsSufficeOnlyIfTheWaitingGangCouldStart(t *testing.T) {
+	for _, runtime := range []time.Duration{0, time.Hour} {
+		c := &site{steady: newSteady(t.Fatalf)}
+		c.nodes(1, 32, 8)
+		c.queues(queue.Spec{Name: "team"})
+		first, second := c.submit(onePod("first", "team", 2, 0)), c.submit(onePod("second", "team", 2, runtime))
+		c.submit(onePod("waiter", "team", 8, 0))
+		alone, together := core.GPUsOf(c.Machine, first.id()), core.GPUsOf(c.Machine, first.id(), second.id())
+		if !alone.AreAwaited || alone.WouldSuffice != (runtime > 0) || !together.WouldSuffice {
+			t.Errorf("beside a gang with the runtime %s: got %+v alone and %+v together", runtime, alone, together)
+		}
+	}
+}
+
+func TestGPUsAreNotAwaitedIfTerminatingPodsFreeEnough(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(1, 32, 8)
+	c.queues(queue.Spec{Name: "team"})
+	first := c.submit(onePod("first", "team", 4, 0))
+	second := c.submit(onePod("second", "team", 4, 0))
+	c.submit(onePod("waiter", "team", 4, 0))
+	before := core.GPUsOf(c.Machine, second.id())
+	first.replicas = 0
+	c.Terminate("first-001")
+	c.settle()
+	if after := core.GPUsOf(c.Machine, second.id()); !before.WouldSuffice || after.AreAwaited {
+		t.Errorf("got %+v, and then %+v\n%s", before, after, c.describe())
 	}
 }

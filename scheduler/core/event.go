@@ -60,6 +60,8 @@ type Member struct {
 	Checkpointed      bool `json:"checkpointed,omitempty"`
 	// AwaitsResize is true if the node has no room for the new size of the pod.
 	AwaitsResize bool `json:"awaitsResize,omitempty"`
+	// Replaceable is true if the gang continues without the pod and replaces it, as Spark does with an executor.
+	Replaceable bool `json:"replaceable,omitempty"`
 	// Drains is true if the pod hands its data to other members while it terminates.
 	Drains bool `json:"drains,omitempty"`
 	// Controller is the UID of the pod's controller, if the pod is a single-pod gang.

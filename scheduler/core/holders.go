@@ -12,6 +12,8 @@ import (
 // NodeRecord describes a node's capacity and the gangs that hold it.
 type NodeRecord struct {
 	Name, Flavor string
+	// Window names an active window.
+	Window string
 	// Labels holds the node's labels. Callers must not change the map.
 	Labels                 map[string]string
 	Ready, Unschedulable   bool
@@ -79,7 +81,7 @@ func (m *Machine) nodeRecord(row *cluster.Row) NodeRecord {
 	return NodeRecord{
 		Name: n.Name, Flavor: n.Flavor, Labels: n.Labels, Ready: n.Ready, Unschedulable: n.Unschedulable,
 		Allocatable: n.Allocatable, Available: row.Free.Positive(),
-		Zones: zoneRecords(row), Holders: m.holders(n.Name),
+		Zones: zoneRecords(row), Holders: m.holders(n.Name), Window: m.windows.ActiveOn(n.Name),
 	}
 }
 

@@ -121,7 +121,7 @@ func (m *Machine) recheckTooBig(g *group) {
 // exceedsEmptyCluster reports whether a request would not fit even the empty cluster, and returns the verdict for that
 // case.
 func (x *poolIndex) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
-	empty := x.book.Empty()
+	empty, r := x.book.Empty(), r.Eventually()
 	if sample := sampleRows(empty, &r); sample != nil {
 		if _, v := planner.Plan(cluster.View{Rows: sample}, r); v.Code == "" {
 			return v, false

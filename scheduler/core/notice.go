@@ -231,7 +231,7 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 	if pre == nil {
 		pre = m.holds.Preemptions().CountsOn(mem.ID, nil)
 	}
-	isInWindow := slot != nil && slot.Elastic && isDueToLeave(m, g, mem)
+	isInWindow := g.leavesAlone(mem) && isDueToLeave(m, g, mem)
 	switch n := mem.notice; {
 	case isInWindow && pre == nil && mem.noticeHasEnded(m.now, saved):
 		m.evictMember(mem, n.Reason, time.Time{})

@@ -15,7 +15,7 @@ const minIndexedNodes = 400
 
 // stillFitsWithout is like fitsWithout, but considers only the nodes that the gang already waits for.
 func (g *group) stillFitsWithout(r planner.Request, gone func(gang.ID) bool) bool {
-	_, v := planner.Plan(g.book.Without(gone, g.attempt.awaitedNodes), r)
+	_, v := planner.Plan(g.book.Without(gone, g.attempt.awaitedNodes), r.Eventually())
 	return v.Code == ""
 }
 
@@ -182,6 +182,7 @@ func sampleRows(v cluster.View, r *planner.Request) []cluster.Row {
 
 // planWithout returns some placement for a request once the gangs selected by gone have ended.
 func planWithout(book *ledger.Book, r planner.Request, gone func(gang.ID) bool) ([]planner.Share, gang.Verdict) {
+	r = r.Eventually()
 	sample := map[string]bool{}
 	book.Read(func(v cluster.View) {
 		for _, row := range sampleRows(v, &r) {

@@ -168,7 +168,7 @@ func TestLimitsAreExplained(t *testing.T) {
 	submit("ann", 3)
 	c.wantMessage(submit("ann", 5), "each user of queue team may have at most 4")
 	second := submit("ann", 2)
-	c.wantMessage(second, "its user has 3")
+	c.wantMessage(second, "have 3 GPUs")
 	c.wantMessage(submit("ann", 1), "An earlier job of the user waits")
 	if share := c.Machine.QueueRecords()[1].FairShare.Get(gpu); share != 4 {
 		t.Errorf("a user at the limit has raised the fair share to %d", share)

@@ -36,8 +36,9 @@ type workload struct {
 
 	flavors, elasticFlavors []string
 	// runtime, if set, is how long the gang runs. The gang declares its runtime unless undeclared is true.
-	runtime    time.Duration
-	undeclared bool
+	runtime     time.Duration
+	undeclared  bool
+	replaceable bool
 	// hangs is true if the gang never ends, despite its runtime.
 	hangs        bool
 	minResources resource.Vector
@@ -251,7 +252,7 @@ func (s *steady) replace() {
 			s.of[pod] = w
 			s.Members[pod] = &core.Member{
 				ID: pod, Namespace: "default", Name: name, Gang: id, Shape: w.shape, Created: s.Now, Priority: w.priority, Controller: controller, Role: role,
-				User: w.user,
+				User: w.user, Replaceable: w.replaceable,
 			}
 			if s.Members[pod].Labels = w.labels; w.template != "" {
 				s.Members[pod].Deployment, s.Members[pod].Template = w.name, w.template

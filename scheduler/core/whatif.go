@@ -130,7 +130,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		}
 	}
 	if f.Verdict.Code == gang.InWindow {
-		f.Verdict, f.Start.At = withWindows(m, g, f.Verdict), startAfterWindows(m, g).Estimate
+		f.Verdict = withWindows(m, g, f.Verdict)
 		return f
 	}
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {

@@ -3,9 +3,9 @@ package core
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/window"
@@ -28,9 +28,11 @@ type WindowRecord struct {
 type Occupant struct {
 	Owner gang.Object
 	Queue string
-	Fate  Fate
-	// GoneAt is zero if the gang stays for an unknown time.
-	GoneAt time.Time
+	// Pod is the name of any member.
+	Pod  string
+	Fate Fate
+	// DueAt is the time of the gang's notice. GoneAt is zero if the gang stays for an unknown time.
+	DueAt, GoneAt time.Time
 	// Conflict describes a gang that stays.
 	Conflict string
 }
@@ -41,6 +43,7 @@ type Fate string
 // The fates.
 const (
 	EndsInTime Fate = "Ends"
+	Shrinks    Fate = "Shrinks"
 	IsEvicted  Fate = "Evicted"
 	Stays      Fate = "Stays"
 )
@@ -112,11 +115,14 @@ func CheckWindow(m *Machine, w window.Window) WindowRecord {
 	r.Conflicts = conflictsOf(m, &r)
 	r.EmptyAt = r.Start
 	for _, g := range gangs {
-		o := g.asOccupant(&r.Window)
+		o := g.asOccupant(&r)
 		r.Occupants = append(r.Occupants, o)
 		if !r.EmptyAt.IsZero() && (o.GoneAt.IsZero() || o.GoneAt.After(r.EmptyAt)) {
 			r.EmptyAt = o.GoneAt
 		}
+	}
+	if !r.End.IsZero() && r.EmptyAt.After(r.End) {
+		r.Conflicts = append(r.Conflicts, "the window ends before its nodes are free: choose a later start or a longer duration")
 	}
 	return r
 }
@@ -130,9 +136,12 @@ func earliestWindow(now time.Time, gangs []*group) time.Time {
 	return start.Truncate(time.Second).Add(time.Second)
 }
 
-func (g *group) asOccupant(w *window.Window) Occupant {
-	s := g.stay()
-	o := Occupant{Owner: g.decl.Owner, Queue: g.queueName(), Fate: IsEvicted}
+func (g *group) asOccupant(r *WindowRecord) Occupant {
+	s, w := g.stay(), &r.Window
+	o := Occupant{Owner: g.decl.Owner, Queue: g.queueName(), Fate: IsEvicted, DueAt: s.LeavesAt(w)}
+	if len(g.order) > 0 {
+		o.Pod = g.order[0].Name
+	}
 	o.GoneAt = latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace)
 	switch endsInTime := !s.End.IsZero() && !s.End.After(s.LeavesAt(w)); {
 	case g.isOnNotice():
@@ -143,6 +152,11 @@ func (g *group) asOccupant(w *window.Window) Occupant {
 		o.Fate, o.GoneAt = EndsInTime, s.End
 	case g.staysInWindows():
 		o.Fate, o.GoneAt, o.Conflict = Stays, s.End, g.describeStay()
+	case g.phase == Started && !slices.ContainsFunc(g.order, func(mem *member) bool {
+		_, isSelected := slices.BinarySearch(r.Selected, mem.node)
+		return isSelected && mem.runs() && !g.leavesAlone(mem)
+	}):
+		o.Fate = Shrinks
 	}
 	return o
 }
@@ -183,7 +197,21 @@ func conflictsOf(m *Machine, r *WindowRecord) (conflicts []string) {
 	for _, other := range ordered.Keys(shared) {
 		conflicts = append(conflicts, fmt.Sprintf("window %s overlaps on %s", other, gang.Plural(shared[other], "node", "nodes")))
 	}
+	if n := countBookingsIn(m, r); n > 0 {
+		conflicts = append(conflicts, gang.Plural(n, "waiting job loses its", "waiting jobs lose their")+" booked start on the nodes")
+	}
 	return conflicts
+}
+
+// countBookingsIn counts the bookings that a window would end, because their gangs would still run at its start.
+func countBookingsIn(m *Machine, r *WindowRecord) (count int) {
+	for _, h := range m.holds.Bookings() {
+		g, at := m.groups[h.Gang], latest(h.At, m.now)
+		if g != nil && g.phase == Waiting && slices.ContainsFunc(r.Selected, h.IsOn) && g.stay().IsClosed(&r.Window, at) {
+			count++
+		}
+	}
+	return count
 }
 
 // closedWindows returns the windows that keep a gang off nodes which suit it, earliest first.
@@ -208,45 +236,47 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 {
 		return v
 	}
-	const maxNamed = 3
 	closed := closedWindows(m, g)
 	if len(closed) == 0 {
 		return v
 	}
-	var names []string
-	for _, w := range closed[:min(len(closed), maxNamed)] {
-		names = append(names, w.String())
+	list := closed[0].String()
+	if more := len(closed) - 1; more > 0 {
+		list = fmt.Sprintf("%s and %d more", closed[0].Name, more)
 	}
-	list := strings.Join(names, ", ")
-	if more := len(closed) - maxNamed; more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
+	last := closed[len(closed)-1]
+	evidence, fix := g.describeStayUntil(last)
+	if v.Code != gang.InWindow {
+		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
 	}
-	if v.Code == gang.InWindow {
-		v.Words.Summary = "waiting for nodes that are reserved by the window " + list
-	} else {
-		v = v.Add("Some of its nodes are reserved by the window " + list + ".")
+	if fix == "" && slices.ContainsFunc(closed, func(w *window.Window) bool { return w.End.IsZero() }) {
+		fix = "Ask an administrator when the window will end. The job keeps its position in the queue."
 	}
-	return v.Add(g.describeStayUntil(closed[len(closed)-1])...)
+	v.Words.Summary, v.Words.Fix = "waiting for nodes that are reserved by the window "+list, fix
+	return v.Add(evidence...)
 }
 
-// describeStayUntil explains why a waiting gang cannot use the time before a window.
-func (g *group) describeStayUntil(w *window.Window) []string {
+// describeStayUntil explains why a waiting gang cannot use the time before a window, and how it could.
+func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix string) {
 	s := g.stay()
-	left := s.LeavesAt(w).Sub(g.now).Truncate(time.Minute) - time.Minute
-	switch {
-	case g.phase != Waiting || g.decl.RunsForever || left < time.Minute:
-		return nil
-	case s.Runtime > 0:
-		return []string{"Its runtime of " + gang.Duration(s.Runtime.Round(time.Second)) + " does not end before the window."}
+	if s.LeavesAt(w).Sub(g.now) > 2*booking.Startup {
+		fix = "If the job ends before the window, declare its runtime in muster.sh/runtime. Otherwise it starts after the window."
 	}
-	return []string{"A job that declares a runtime (muster.sh/runtime) can use the nodes if it ends before the window."}
+	switch {
+	case g.phase != Waiting || w.State != window.Upcoming:
+		return nil, ""
+	case g.decl.RunsForever:
+		return []string{"It does not end by itself, so it would still run when the window begins."}, ""
+	case s.Runtime > 0:
+		return []string{"Its runtime of " + gang.Duration(s.Runtime.Round(time.Second)) + " does not end before the window."}, ""
+	}
+	return []string{"Its runtime is unknown, so it could still run when the window begins."}, fix
 }
 
-// startAfterWindows returns the expected start of a gang that waits for windows to end.
+// startAfterWindows describes the start of a gang that waits for windows to end. The gang has no booking until then.
 func startAfterWindows(m *Machine, g *group) *Start {
-	s := &Start{Unknown: "it waits for the end of a maintenance window or a reservation"}
-	if closed := closedWindows(m, g); len(closed) == 1 {
-		s.Estimate = closed[0].End
+	if closed := closedWindows(m, g); len(closed) == 1 && !closed[0].End.IsZero() {
+		return &Start{Unknown: "it cannot start before " + window.FormatTime(closed[0].End) + ", and later jobs can go first until then"}
 	}
-	return s
+	return &Start{Unknown: "it waits for the end of a maintenance window or a reservation"}
 }

@@ -14,8 +14,9 @@ import (
 )
 
 // A window enters each decision as the closed nodes of a request. A gang that needs closed nodes is inadmissible, like a gang that is
-// too big, and keeps its position until the windows change. A gang that is still on the nodes leaves with a notice, whose period can
-// be zero. Disruption budgets and long termination grace periods therefore cannot delay a window.
+// too big, and keeps its position until the windows change (but see planner.Gaps).
+// A gang that is still on the nodes leaves with a notice, whose period can be zero.
+// Disruption budgets and long termination grace periods therefore cannot delay a window.
 
 // setWindows replaces all windows. One event has them all, because a large gang must see the nodes of a window return together.
 func setWindows(m *Machine, all []window.Window) {
@@ -58,7 +59,7 @@ func (g *group) stay() *window.Stay {
 		s.Notice = queues.Notice(name)
 	}
 	if g.phase == Waiting {
-		s.Runtime = g.expectedRuntime()
+		s.Runtime, s.Since = g.expectedRuntime(), g.decl.Created
 	} else if end, known := g.expectedEnd(); known && end.After(g.now) {
 		s.End = end
 	}
@@ -71,8 +72,11 @@ func (g *group) addWindows(r *planner.Request) {
 		return
 	}
 	calendar, s := g.windows, g.stay()
-	r.ClosedAt = func(at time.Time) func(string) bool { return calendar.Closed(s, at) }
-	r.Closed = r.ClosedAt(g.now)
+	r.Closed = calendar.Closed(s, g.now)
+	r.ClosedAt = func(at time.Time) func(string) bool { return calendar.ClosedLater(s, at) }
+	if next := func(after time.Time) time.Time { return calendar.Reopens(s, latest(after, g.now)) }; !next(g.now).IsZero() {
+		r.Gaps = &planner.Gaps{Next: next, Closed: calendar.ClosedForGood(s, g.now)}
+	}
 }
 
 // avoidedForWindows returns window.Calendar.Avoided for a gang.
@@ -173,8 +177,13 @@ func freeSlotsInWindows(m *Machine, g *group) {
 	}
 }
 
-// leaveWindows gives notice to the members of a started gang whose nodes a window needs. Optional members leave alone, and so do
-// members that their gang replaces after they have drained, such as Spark executors. Any other member takes its gang along.
+// leavesAlone reports whether a member can leave a window's node without its gang.
+func (g *group) leavesAlone(mem *member) bool {
+	slot := g.book.ClaimedBy(mem.ID)
+	return mem.Replaceable || slot != nil && slot.Elastic
+}
+
+// leaveWindows gives notice to the members of a started gang whose nodes a window needs.
 func leaveWindows(m *Machine, g *group) {
 	if len(m.windows.Current) == 0 || g.staysInWindows() {
 		return
@@ -185,7 +194,7 @@ func leaveWindows(m *Machine, g *group) {
 		if w == nil || !mem.runs() || mem.evicting {
 			continue
 		}
-		if slot := m.book.ClaimedBy(mem.ID); !mem.Drains && (slot == nil || !slot.Elastic) {
+		if !g.leavesAlone(mem) {
 			m.giveNotice(g, &preemption.Unit{Whole: true, Pods: []preemption.Pod{{ID: mem.ID}}}, evictedFor(w))
 			return
 		}

@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -100,10 +101,10 @@ func TestNodesRunWorkThatEndsInTimeUntilTheirWindow(t *testing.T) {
 	c.want(0, 0, 1, 1)
 	c.wantMessage(long, "waiting for nodes that are reserved by the window window-0")
 	c.wantMessage(long, "Its runtime of 1h does not end before the window")
-	c.wantMessage(unknown, "declares a runtime")
+	c.wantMessage(unknown, "Its runtime is unknown")
 	r, _ := c.Machine.Record(long.id())
 	if f := c.predict(new(onePod("", "team", 8, time.Hour))); r.Verdict.Code != gang.InWindow || f.Verdict.String() != r.Verdict.String() ||
-		!r.Start.Estimate.Equal(in.End) || !f.Start.At.Equal(in.End) {
+		!strings.Contains(r.Start.Unknown, window.FormatTime(in.End)) {
 		t.Errorf("got %+v and the prediction %+v", r, f)
 	}
 	c.run(in.Start.Sub(c.Now) - 5*time.Minute)
@@ -185,4 +186,65 @@ func TestAWindowIsCheckedAgainstTheWorkloadsOnItsNodes(t *testing.T) {
 	}
 	c.addWindow(time.Minute, time.Hour, nil, "n1")
 	c.wantEvictions(0)
+}
+
+func TestAReplaceableMemberLeavesAWindowAlone(t *testing.T) {
+	for _, in := range []string{"team", "saves"} {
+		c := newWindowSite(t, 3)
+		c.submit(workload{name: "spark", queue: in, minimum: 2, replicas: 2, shape: withGPUs(1, 8), replaceable: true})
+		w := c.addWindow(10*time.Minute, time.Hour, nil, c.Bound["spark-002"])
+		if r := core.CheckWindow(c.Machine, c.Windows[0]); len(r.Occupants) != 1 || r.Occupants[0].Fate != core.Shrinks {
+			t.Errorf("got %+v", r)
+		}
+		c.run(11 * time.Minute)
+		c.wantEvictions(1)
+		if c.want(2); c.Bound["spark-001"] == "" || slices.ContainsFunc(slices.Collect(maps.Values(c.Bound)), func(node string) bool {
+			return w.Selects(node, nil)
+		}) {
+			t.Errorf("queue %s: got %v", in, c.Bound)
+		}
+	}
+}
+
+func TestAWindowReportsTheBookingsThatItEndsAndNoticesThatOutlastIt(t *testing.T) {
+	c := newWindowSite(t, 1)
+	c.submit(onePod("running", "saves", 8, 10*time.Minute))
+	c.submit(onePod("booked", "team", 8, 2*time.Hour))
+	for in, want := range map[time.Duration]string{0: "ends before its nodes are free", time.Hour: "1 waiting job loses", 3 * time.Hour: "[]"} {
+		r := core.CheckWindow(c.Machine, window.Window{State: window.Upcoming, Start: c.Now.Add(in), End: c.Now.Add(in + time.Minute)})
+		if got := fmt.Sprint(r.Conflicts); !strings.Contains(got, want) {
+			t.Errorf("in %s: got %s, want %q", in, got, want)
+		}
+	}
+}
+
+func TestGuaranteeOfAStartWithARecurringWindow(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		c := &site{steady: newSteady(t.Fatalf)}
+		minutes := func(what string, low, high int) time.Duration {
+			return time.Duration(rapid.IntRange(low, high).Draw(t, what)) * time.Minute
+		}
+		c.nodes(4, 32, 8)
+		c.queues(queue.Spec{Name: "team", Backfill: true})
+		length, gap, longest := minutes("length", 1, 20), minutes("gap", 10, 30), minutes("longest", 5, 90)
+		w := window.Window{Name: "daily", Start: c.Now.Add(minutes("start", 1, 30)), Period: length + gap, Lead: gap / 2}
+		w.End, w.Nodes = w.Start.Add(length), onNodes(gang.Shape{}, "n3").Affinity[0]
+		c.SetWindows(w)
+		submitSmall := func() {
+			small := onePod(fmt.Sprint("small", len(c.workloads)), "team", 8, minutes("runtime", 4, int(longest.Minutes())))
+			small.undeclared = rapid.IntRange(0, 3).Draw(t, "undeclared") == 0
+			c.submit(small)
+		}
+		for range 4 {
+			submitSmall()
+		}
+		runtime := minutes("large", 1, int(gap.Minutes())-2)
+		large := c.submit(workload{name: "large", queue: "team", minimum: 4, replicas: 4, shape: withGPUs(1, 8), runtime: runtime})
+		for limit := c.Now.Add(30*time.Minute + 4*w.Period + 3*longest); large.started.IsZero(); c.run(3 * time.Minute) {
+			if c.Now.After(limit) {
+				c.fail("the large gang starves\n%s", c.describe())
+			}
+			submitSmall()
+		}
+	})
 }

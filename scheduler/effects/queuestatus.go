@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	v1 "k8s.io/api/core/v1"
@@ -45,8 +46,8 @@ type queueStatuses struct {
 // queueSnapshot holds the data from which a Queue's status is built.
 type queueSnapshot struct {
 	// created distinguishes a queue from an earlier queue with the same name.
-	created time.Time
-	problem string
+	created           time.Time
+	problem, warnings string
 	// closed is true if the queue was closed.
 	closed bool
 	used   own.Vector
@@ -62,6 +63,7 @@ func newQueueStatuses(cfg *Config) *queueStatuses {
 
 func snapshotOf(r *core.QueueRecord) queueSnapshot {
 	n := queueSnapshot{created: r.Created, problem: r.Problem, closed: r.Closed, used: r.Used, budget: budgetCondition(r)}
+	n.warnings = strings.Join(r.Warnings, "; ")
 	for code, count := range r.Gangs {
 		switch code {
 		case gang.Reserved:
@@ -197,7 +199,7 @@ const invalid = "invalid: "
 
 func (n *queueSnapshot) accepted(now time.Time) metav1.Condition {
 	c := metav1.Condition{Type: queueAccepted, Status: metav1.ConditionTrue, Reason: "Accepted", LastTransitionTime: metav1.NewTime(now)}
-	if n.problem != "" {
+	if c.Message = n.warnings; n.problem != "" {
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, "Refused", invalid+n.problem
 	}
 	return c

@@ -2,9 +2,11 @@ package explain
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/input/timespan"
@@ -73,10 +75,13 @@ func queueOf(r *core.QueueRecord, pending resource.Vector) v1.Queue {
 		NonPreemptible: amountsOf(r.NonPreemptible), MaxNonPreemptible: limitsOf(r.MaxNonPreemptible),
 		Pending: amountsOf(pending), Share: r.Share, Waiting: r.Waiting,
 		Running: r.Running, MaxRunning: r.MaxRunning, MaxPerUser: limitsOf(r.MaxPerUser), UserTurns: r.UserTurns,
-		IdleGPUs: idlePolicyOf(r.IdleGPUs),
+		IdleGPUs: idlePolicyOf(r.IdleGPUs), Warnings: r.Warnings,
 	}
 	if r.UsageHalfLife > 0 {
 		q.PastUsage, q.UsageHalfLife = amountsOf(r.PastUsage), timespan.Format(r.UsageHalfLife)
+		if day := 24 * time.Hour; r.UsageHalfLife%day == 0 {
+			q.UsageHalfLife = fmt.Sprint(int64(r.UsageHalfLife/day), "d")
+		}
 	}
 	if r.Budget > 0 {
 		q.Budget = &v1.QueueBudget{GPUHours: r.Budget, Used: r.Spent}

@@ -16,7 +16,7 @@ const maxChoices = 50
 // Gang returns the details of one gang. The name may be the name of the gang, of its owner, or of any object that its
 // pods belong to.
 func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
-	q, err := readQuery(r, "kind", "alternatives", "gpus")
+	q, err := readQuery(r, "kind", "alternatives", "gpus", "alsoIdle")
 	if err != nil {
 		return nil, err
 	}
@@ -38,11 +38,9 @@ func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
 		}
 	}
 	if q.Get("gpus") == "true" {
-		var held core.HeldGPUs
-		if err := a.Query(r.Context(), func(m *core.Machine) { held = core.GPUsOf(m, record.Gang) }); err != nil {
+		if g.GPUs, err = a.heldGPUs(r, record.Gang, q.Get("alsoIdle")); err != nil {
 			return nil, err
 		}
-		g.GPUs = &v1.HeldGPUs{Whole: held.Whole, HasShares: held.HasShares, AreAwaited: held.AreAwaited, Idle: idlePolicyOf(held.Idle)}
 	}
 	return &g, a.addOutlook(r, record.Gang, &g)
 }

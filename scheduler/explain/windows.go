@@ -115,11 +115,9 @@ func windowOf(r *core.WindowRecord, sees func(namespace string) bool) *v1.Window
 			continue
 		}
 		w.Workloads = append(w.Workloads, v1.Occupant{
-			Namespace: o.Owner.Namespace, Kind: o.Owner.Kind, Name: o.Owner.Name, Queue: o.Queue, Fate: string(o.Fate), GoneAt: o.GoneAt,
+			Namespace: o.Owner.Namespace, Kind: o.Owner.Kind, Name: o.Owner.Name, Queue: o.Queue, Pod: o.Pod,
+			Fate: string(o.Fate), DueAt: o.DueAt, GoneAt: o.GoneAt,
 		})
-		if o.Conflict != "" {
-			w.Conflicts = append(w.Conflicts, o.Conflict)
-		}
 	}
 	return w
 }

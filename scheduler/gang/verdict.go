@@ -188,7 +188,7 @@ func (v Verdict) Describe() Words {
 	case InWindow:
 		w = Words{
 			Summary: "waiting for nodes that are reserved by a window", Evidence: v.found("fit"),
-			Fix: "No action is needed: the job keeps its position in the queue. See the windows with muster window list.",
+			Fix: "Wait for the end of the window, or use other nodes. To see the windows, run muster window list.",
 		}
 	case NoRoom:
 		w = v.noRoom()

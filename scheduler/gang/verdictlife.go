@@ -160,7 +160,7 @@ func Stopping(why string, bound int) Words {
 func OnNotice(why string, until time.Time) Words {
 	return Words{
 		Summary:  "stopping by " + ExactClock(until) + ": " + why,
-		Evidence: []string{"The job can save its work until then, and returns to its queue afterward."},
+		Evidence: []string{"The job can save its work until then. It returns to its queue if its controller restarts it."},
 	}
 }
 

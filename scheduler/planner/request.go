@@ -37,6 +37,8 @@ type Request struct {
 	// a later start.
 	Closed   func(node string) bool
 	ClosedAt func(start time.Time) func(node string) bool
+	// Gaps is nil unless the pods may wait for closed nodes to open again.
+	Gaps *Gaps
 	// Strategy defaults to Pack.
 	Strategy Strategy
 	// Near is the topology constraint for all pods together. NearByRole holds the topology constraint for the pods of
@@ -53,6 +55,22 @@ type Request struct {
 // Excludes reports whether a node is excluded or closed for a pod.
 func (r *Request) Excludes(s *gang.Shape, node string) bool {
 	return r.Closed != nil && r.Closed(node) || r.Excluded != nil && r.Excluded(s, node)
+}
+
+// Gaps describes the times between the occurrences of windows.
+type Gaps struct {
+	// Next returns the start of the first gap after a time, or after the present for the zero time.
+	Next func(after time.Time) time.Time
+	// Closed replaces Request.Closed, and omits the nodes that open again.
+	Closed func(node string) bool
+}
+
+// Eventually returns the request that decides whether waiting helps.
+func (r Request) Eventually() Request {
+	if r.Gaps != nil {
+		r.Closed, r.Gaps = r.Gaps.Closed, nil
+	}
+	return r
 }
 
 // At returns the request for a later start.

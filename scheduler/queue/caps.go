@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -101,7 +102,9 @@ func (t *Tree) exceedsCap(n *node, e *capRequest) *Refusal {
 				return t.requests[other.Gang].Get(limit.Name)
 			})
 			if asked > 0 && used+booked+asked > limit.Value {
-				return &Refusal{Queue: at.Name, Part: OfUser, Resource: limit.Name, Asked: asked, Used: used, Booked: booked, Limit: limit.Value}
+				return &Refusal{
+					Queue: at.Name, Part: OfUser, User: e.User, Resource: limit.Name, Asked: asked, Used: used, Booked: booked, Limit: limit.Value,
+				}
 			}
 		}
 	}
@@ -202,6 +205,14 @@ func (t *Tree) followsFirst(n *node, e Entry, more resource.Vector) *Refusal {
 // OfCap reports whether the refusal comes from a cap.
 func (r *Refusal) OfCap() bool { return r.Part == Running || r.Part == OfUser }
 
+// userHas begins a sentence about the usage of the refused user. A user without the prefix stands for a namespace.
+func (r *Refusal) userHas() string {
+	if strings.HasPrefix(r.User, "user ") {
+		return fmt.Sprintf("%.80s has", r.User)
+	}
+	return "the namespace's workloads without a recorded user have"
+}
+
 // capWords explains a refusal by a cap.
 func (r *Refusal) capWords() gang.Words {
 	fix := "To start sooner, ask an administrator to raise " + r.field() + "."
@@ -225,7 +236,7 @@ func (r *Refusal) capWords() gang.Words {
 	}
 	w := gang.Words{
 		Summary:  fmt.Sprintf("waiting for a limit: each user of queue %s may have at most %s", r.Queue, limit),
-		Evidence: []string{fmt.Sprintf("The job needs %s, and its user has %s.", asked, resource.Describe(r.Resource, r.Used))},
+		Evidence: []string{fmt.Sprintf("The job needs %s, and %s %s.", asked, r.userHas(), resource.Describe(r.Resource, r.Used))},
 		Fix:      "The job can start when other jobs of its user have ended. " + fix,
 	}
 	if r.Booked > 0 {

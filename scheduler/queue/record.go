@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"slices"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -14,6 +15,7 @@ type Record struct {
 	// needs no object. Other undeclared queues are listed while they have usage or waiting gangs.
 	Declared bool      `json:"declared,omitempty"`
 	Created  time.Time `json:"created,omitzero"`
+	Warnings []string  `json:"warnings,omitempty"`
 	// Problem describes the error in the queue's declaration and how to fix it.
 	Problem  string `json:"problem,omitempty"`
 	Closed   bool   `json:"closed,omitempty"`
@@ -86,7 +88,12 @@ func (n *node) record(total resource.Vector) Record {
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,
 		Share: n.shareOfEntitled(), Waiting: n.waiting.Len(),
 		Running: n.used.Gangs, MaxRunning: n.MaxRunning, MaxPerUser: n.MaxPerUser, UserTurns: n.takesTurns(),
-		Budget: n.Budget, Spent: n.spent, IdleGPUs: n.idleGPUs(),
+		Budget: n.Budget, Spent: n.spent, IdleGPUs: n.idleGPUs(), Warnings: slices.Clone(n.Warnings),
+	}
+	for _, limit := range n.MaxPerUser {
+		if total.Get(limit.Name) == 0 && !total.IsZero() {
+			r.Warnings = append(r.Warnings, "the limit per user names "+limit.Name+", which no node has")
+		}
 	}
 	if n.past != nil {
 		r.PastUsage, r.UsageHalfLife = n.past.average(), n.past.halfLife

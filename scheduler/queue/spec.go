@@ -23,6 +23,8 @@ type Spec struct {
 	Parent string `json:"parent,omitempty"`
 	// Created is the queue's creation time. If the specs of sibling queues conflict, the older queue stays valid.
 	Created time.Time `json:"created"`
+	// Warnings describes the policies that do not work as they are set.
+	Warnings []string `json:"warnings,omitempty"`
 	// Weight is the queue's relative share of the parent's capacity, after the Deserved amounts of sibling queues are
 	// subtracted. Weight is at least 1.
 	Weight int64 `json:"weight"`

@@ -50,7 +50,8 @@ func readEvictionNotice(p *v1.Pod, m *core.Member) {
 	m.ReportsCheckpoint = p.Annotations[v1alpha1.CheckpointSignalAnnotation] == v1alpha1.CheckpointByReadiness
 	m.Checkpointed = m.ReportsCheckpoint && !m.Notice.IsZero() && !ready(p)
 	// Spark adds the hook if spark.decommission.enabled is set.
-	m.Drains = m.Role == RoleExecutor &&
+	m.Replaceable = m.Role == RoleExecutor
+	m.Drains = m.Replaceable &&
 		slices.ContainsFunc(p.Spec.Containers, func(c v1.Container) bool { return c.Lifecycle != nil && c.Lifecycle.PreStop != nil })
 }
 

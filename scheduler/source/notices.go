@@ -74,7 +74,7 @@ func (s *Source) recordNotice(e notice, reason string) {
 	s.cfg.Recorder.Eventf(about, nil, v1.EventTypeWarning, reason, "Reading", "%s", e.note)
 }
 
-func queueObject(u *unstructured.Unstructured) gang.Object {
+func globalObject(u *unstructured.Unstructured) gang.Object {
 	return gang.Object{APIVersion: u.GetAPIVersion(), Kind: u.GetKind(), Name: u.GetName(), UID: string(u.GetUID())}
 }
 

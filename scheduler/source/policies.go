@@ -24,9 +24,8 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 			n, err := strconv.ParseInt(text, 10, 32)
 			return setIfPositive(&s.MaxRunning, n, err)
 		}},
-		{v1alpha1.QueueMaxPerUserAnnotation, "use resources without a flavor, each once, such as cpu=64, nvidia.com/gpu=8", func(string) error {
-			return readMaxPerUser(annotations, s)
-		}},
+		{v1alpha1.QueueMaxPerUserAnnotation, "use resources without a flavor, each once, such as memory=64Gi, nvidia.com/gpu=8",
+			func(string) error { return readMaxPerUser(annotations, s) }},
 		{v1alpha1.QueueUserTurnsAnnotation, "use true or false", func(text string) error {
 			on, err := strconv.ParseBool(text)
 			if err == nil {
@@ -74,11 +73,12 @@ func setIfPositive[T ~int64 | ~float64](into *T, value T, err error) error {
 	return nil
 }
 
-// readMaxPerUser refuses flavors, because the limit is checked before a gang's flavor is chosen.
+// readMaxPerUser refuses flavors, because the limit is checked before a gang's flavor is chosen. It also refuses memory=512m, which
+// is less than a byte.
 func readMaxPerUser(annotations map[string]string, s *queue.Spec) error {
 	limits, err := amountsIn(annotations, v1alpha1.QueueMaxPerUserAnnotation)
 	for _, limit := range limits {
-		if resource.HasFlavor(limit.Name) {
+		if resource.HasFlavor(limit.Name) || limit.Name == resource.Memory && limit.Value > 0 && limit.Value < 1<<20 {
 			return errInvalidPolicy
 		}
 	}

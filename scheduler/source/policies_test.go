@@ -31,7 +31,7 @@ func TestAnInvalidPolicyIsReportedAndChangesNothingElse(t *testing.T) {
 		t.Errorf("got %+v and %q", got, notes)
 	}
 	for key := range valid {
-		for _, text := range []string{"", "-1", "NaN", "Inf", "5,000", "yes", "gpu=1", "nvidia.com/gpu@h100=1"} {
+		for _, text := range []string{"", "-1", "NaN", "Inf", "5,000", "yes", "gpu=1", "memory=512m", "nvidia.com/gpu@h100=1"} {
 			var got queue.Spec
 			notes := readPolicies(map[string]string{key: text}, &got)
 			if len(notes) != 1 || !strings.Contains(notes[0], key) || !reflect.DeepEqual(got, queue.Spec{}) {

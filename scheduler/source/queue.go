@@ -29,6 +29,7 @@ var queues = customAPI{
 	set: func(c *collector, u *unstructured.Unstructured) {
 		spec, groups := queueSpec(u)
 		invalid := readPolicies(u.GetAnnotations(), &spec)
+		spec.Warnings = slices.Concat(invalid, c.userNotes(&spec))
 		c.setNodeGroups(spec.Name, groups)
 		if concernsUsers(&spec) {
 			c.needSubmitters()
@@ -36,12 +37,12 @@ var queues = customAPI{
 		if spec.Budget == 0 {
 			delete(c.withBudget, spec.Name)
 		} else if c.withBudget[spec.Name] == nil {
-			c.withBudget[spec.Name] = &budgeted{queue: queueObject(u)}
+			c.withBudget[spec.Name] = &budgeted{queue: globalObject(u)}
 		}
 		c.setQueue(spec)
-		notes := slices.Concat(invalid, c.userNotes(&spec),
+		notes := slices.Concat(spec.Warnings,
 			queueNotes(u.GetAnnotations(), c.bound), ignoredFields(u, queueFields), ignoredAnnotations(u.GetAnnotations()))
-		c.notice(queueObject(u), u.GetResourceVersion(), notes)
+		c.notice(globalObject(u), u.GetResourceVersion(), notes)
 	},
 	gone: func(c *collector, u *unstructured.Unstructured) { c.removeQueue(u.GetName()) },
 	none: func(c *collector) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,9 @@ var windowAPI = customAPI{
 			return
 		}
 		c.windows.objects[w.Name] = w
+		if problem := occurrenceOf(w, c.now).Problem; problem != "" {
+			c.notice(globalObject(u), u.GetResourceVersion(), []string{"the window has no effect: " + problem})
+		}
 		c.emitWindows()
 	},
 	gone: func(c *collector, u *unstructured.Unstructured) {
@@ -140,7 +144,7 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 	case spec.Schedule != "":
 		times, invalid := timetable.Parse(spec.Schedule, cmp.Or(spec.TimeZone, "UTC"), o.CreationTimestamp.Time)
 		if invalid != nil {
-			return invalid
+			return fmt.Errorf("the %s %.64q %s", strings.TrimPrefix(invalid.Field, "spec."), invalid.BadValue, invalid.Detail)
 		}
 		from := now.Add(-length)
 		if from.Before(o.CreationTimestamp.Time) { // An occurrence that began before the creation would evict jobs at once.
@@ -150,7 +154,11 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 			return fmt.Errorf("the schedule %q has no start in the next five years", spec.Schedule)
 		}
 		if next := times.Next(w.Start); !next.IsZero() {
-			w.Lead = min(w.Lead, max(next.Sub(w.Start)-length, 0)/2)
+			w.Period = next.Sub(w.Start)
+			w.Lead = min(w.Lead, max(w.Period-length, 0)/2)
+		}
+		if hasNoGap(times, o.CreationTimestamp.Time, length) {
+			return fmt.Errorf("the duration %s lasts until the next start: use a shorter one, or a window without a schedule", spec.Duration)
 		}
 	case spec.Start != nil:
 		w.Start = spec.Start.UTC()
@@ -164,4 +172,18 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 		}
 	}
 	return nil
+}
+
+// hasNoGap reports whether each of the first occurrences of a schedule lasts until the next.
+func hasNoGap(times timetable.Times, since time.Time, length time.Duration) bool {
+	const checked = 200 // more than the hours of a week
+	start := times.Next(since)
+	for range checked {
+		next := times.Next(start)
+		if next.IsZero() || next.Sub(start) > length {
+			return false
+		}
+		start = next
+	}
+	return true
 }

@@ -47,6 +47,14 @@ func (c *Calendar) SetNode(n *cluster.Node) bool {
 // On returns the windows that apply to a node.
 func (c *Calendar) On(node string) []*Window { return c.onNode[node] }
 
+// ActiveOn returns the name of a window that is active on a node, or "".
+func (c *Calendar) ActiveOn(node string) string {
+	if i := slices.IndexFunc(c.onNode[node], func(w *Window) bool { return w.State == Active }); i >= 0 {
+		return c.onNode[node][i].Name
+	}
+	return ""
+}
+
 // IsInMaintenance reports whether no gang may use a node now.
 func (c *Calendar) IsInMaintenance(node string) bool {
 	return slices.ContainsFunc(c.onNode[node], func(w *Window) bool { return w.State == Active && len(w.Queues) == 0 })
@@ -65,6 +73,26 @@ func (c *Calendar) Closed(s *Stay, at time.Time) func(node string) bool {
 	return c.Nodes(func(w *Window) bool { return s.IsClosed(w, at) })
 }
 
+// ClosedLater is like Closed, for the start time of a booking.
+func (c *Calendar) ClosedLater(s *Stay, at time.Time) func(node string) bool {
+	return c.Nodes(func(w *Window) bool { return s.isClosedLater(w, at) })
+}
+
+// ClosedForGood is like Closed, but omits the windows whose next gap the gang may book.
+func (c *Calendar) ClosedForGood(s *Stay, now time.Time) func(node string) bool {
+	return c.Nodes(func(w *Window) bool { return s.IsClosed(w, now) && !s.awaitsGap(w) })
+}
+
+// Reopens returns the first time after t at which a gap begins that the gang may book, or the zero time.
+func (c *Calendar) Reopens(s *Stay, t time.Time) (first time.Time) {
+	for _, w := range c.Current {
+		if s.awaitsGap(w) && (first.IsZero() || w.reopensAfter(t).Before(first)) {
+			first = w.reopensAfter(t)
+		}
+	}
+	return first
+}
+
 // Avoided returns a test for the nodes that a gang should use only if it fits nowhere else, or nil if there are none. A gang prefers
 // the nodes that are reserved for it now, and otherwise avoids those that it would have to leave.
 func (c *Calendar) Avoided(s *Stay, now time.Time) func(node string) bool {
@@ -79,12 +107,15 @@ func (c *Calendar) Avoided(s *Stay, now time.Time) func(node string) bool {
 // Key returns a value that is equal for gangs to which the same windows are closed now, and the next time at which it changes, or
 // the zero time.
 func (c *Calendar) Key(s *Stay, now time.Time) (key []byte, until time.Time) {
-	key = make([]byte, (len(c.Current)+7)/8)
+	key = make([]byte, (len(c.Current)+3)/4)
 	for i, w := range c.Current {
+		if s.awaitsGap(w) {
+			key[i/4] |= 16 << (i % 4)
+		}
 		switch at := s.ClosesAt(w); {
 		case s.Owns(w):
 		case !now.Before(at):
-			key[i/8] |= 1 << (i % 8)
+			key[i/4] |= 1 << (i % 4)
 		case until.IsZero() || at.Before(until):
 			until = at
 		}

@@ -7,6 +7,7 @@ package window
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
@@ -35,6 +36,8 @@ type Window struct {
 	Start time.Time          `json:"start,omitzero"`
 	// End is zero if the window lasts until it is deleted.
 	End time.Time `json:"end,omitzero"`
+	// Period is the time from Start to the start of the next occurrence, or zero. Later occurrences are assumed to keep that distance.
+	Period time.Duration `json:"period,omitempty"`
 	// Queues lists the queues that may use the nodes, with their descendants.
 	Queues []string `json:"queues,omitempty"`
 	// Lead is the runtime that is assumed for a gang whose runtime is unknown.
@@ -82,12 +85,16 @@ func (w *Window) Overlaps(other *Window) bool {
 
 // String names the window with its times.
 func (w *Window) String() string {
-	const layout = "Jan 2 15:04 UTC"
 	end := "until it is deleted"
 	if !w.End.IsZero() {
-		end = "to " + w.End.UTC().Format(layout)
+		end = "to " + FormatTime(w.End)
 	}
-	return w.Name + " (" + w.Start.UTC().Format(layout) + " " + end + ")"
+	return w.Name + " (" + FormatTime(w.Start) + " " + end + ")"
+}
+
+// FormatTime formats a time of a window for a message.
+func FormatTime(t time.Time) string {
+	return strings.TrimSuffix(t.UTC().Format("Jan 2 15:04:05"), ":00") + " UTC"
 }
 
 // Grace is the time that evicted pods get to terminate before a window begins.
@@ -100,6 +107,8 @@ type Stay struct {
 	// Runtime is the time for which the gang needs a node from its start, or zero if that is unknown. End replaces it for a running gang.
 	Runtime time.Duration
 	End     time.Time
+	// Since is the creation time of a waiting gang.
+	Since time.Time
 	// Notice is the gang's notice period. It is zero for a gang that is not evicted.
 	Notice time.Duration
 }
@@ -134,6 +143,34 @@ func (s *Stay) ClosesAt(w *Window) time.Time {
 	return at
 }
 
-// IsClosed reports whether a window keeps the gang's new pods off its nodes at a time. The result ignores the end of the window,
-// because the next occurrence is not known yet.
+// IsClosed reports whether a window keeps the gang's new pods off its nodes at a time. The result ignores the end of the window.
 func (s *Stay) IsClosed(w *Window, at time.Time) bool { return !at.Before(s.ClosesAt(w)) && !s.Owns(w) }
+
+// A gang that needs closed nodes normally has no booking, so that it leaves no nodes idle before the window has ended. If the window
+// recurs, other gangs could then refill the nodes in every cycle. A gang that has missed a whole gap is therefore booked for a later one.
+
+// reopenDelay is the time that the source gets to report the end of a window.
+const reopenDelay = 5 * time.Second
+
+// awaitsGap reports whether the gang has waited since the previous occurrence of a window, and fits between two occurrences.
+func (s *Stay) awaitsGap(w *Window) bool {
+	return w.Period > 0 && !s.Since.IsZero() && s.Since.Before(w.End.Add(-w.Period)) && !s.Owns(w) &&
+		s.ClosesAt(w).Add(w.Period).After(w.End.Add(reopenDelay))
+}
+
+// reopensAfter returns the first time after t at which an occurrence of a recurring window is over.
+func (w *Window) reopensAfter(t time.Time) time.Time {
+	first := w.End.Add(reopenDelay)
+	if t.Before(first) {
+		return first
+	}
+	return first.Add((t.Sub(first)/w.Period + 1) * w.Period)
+}
+
+// isClosedLater is like IsClosed, for a booking.
+func (s *Stay) isClosedLater(w *Window, at time.Time) bool {
+	if s.awaitsGap(w) { // The time moves to the corresponding time before the current occurrence.
+		at = at.Add(-w.reopensAfter(at).Sub(w.End.Add(reopenDelay)))
+	}
+	return s.IsClosed(w, at)
+}

@@ -8,6 +8,9 @@ type IdleGPUPolicy struct {
 	OnlyReports bool `json:"onlyReports,omitempty"`
 }
 
+// MaxAlsoIdle is the maximum number of pods in the parameter alsoIdle.
+const MaxAlsoIdle = 100
+
 // HeldGPUs describes the GPUs that a gang holds.
 type HeldGPUs struct {
 	// Whole is the number of GPUs.
@@ -16,6 +19,8 @@ type HeldGPUs struct {
 	HasShares bool `json:"hasShares,omitempty"`
 	// AreAwaited is true if another gang lacks GPUs on the same nodes, or under a limit that they count toward.
 	AreAwaited bool `json:"areAwaited,omitempty"`
+	// WouldSuffice is true if such a gang could start on them, together with the GPUs of the parameter alsoIdle.
+	WouldSuffice bool `json:"wouldSuffice,omitempty"`
 	// Idle is the policy of the gang's queue, if it has one.
 	Idle *IdleGPUPolicy `json:"idle,omitempty"`
 }

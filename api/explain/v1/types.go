@@ -359,6 +359,8 @@ type Queue struct {
 	State string `json:"state"`
 	// Problem explains why the queue is refused, and how to fix it.
 	Problem string `json:"problem,omitempty"`
+	// Warnings describes the policies for sharing that do not work as they are set.
+	Warnings []string `json:"warnings,omitempty"`
 	// Weight is the queue's weight for sharing capacity.
 	Weight int64 `json:"weight"`
 	// Priority is the queue's priority, which takes precedence over shares.
@@ -449,6 +451,8 @@ type Node struct {
 	State string `json:"state"`
 	// Flavor is the flavor that pods on the node are charged to, if any.
 	Flavor string `json:"flavor,omitempty"`
+	// Window is the name of a maintenance window or a reservation that is active on the node.
+	Window string `json:"window,omitempty"`
 	// Quarantine describes why the node is quarantined. It names no tenants.
 	Quarantine string `json:"quarantine,omitempty"`
 	// GPU is the node's GPU model, taken from a node label.

@@ -34,7 +34,7 @@ type Window struct {
 	Workloads []Occupant `json:"workloads,omitempty"`
 	// EmptyAt is the time by which those gangs will be gone. It is omitted if one of them stays for an unknown time.
 	EmptyAt time.Time `json:"emptyAt,omitzero"`
-	// Conflicts describes invalid settings, overlapping windows, and the staying gangs in Workloads.
+	// Conflicts describes invalid settings, missing nodes and queues, and overlapping windows.
 	Conflicts []string `json:"conflicts,omitempty"`
 }
 
@@ -48,11 +48,25 @@ type Occupant struct {
 	Name string `json:"name"`
 	// Queue is the queue that the gang is charged to.
 	Queue string `json:"queue"`
-	// Fate is Ends if the gang is expected to end in time, and otherwise Evicted or Stays.
+	// Pod is the name of one of the gang's pods, if it has any.
+	Pod string `json:"pod,omitempty"`
+	// Fate is Ends, Shrinks, Evicted or Stays.
 	Fate string `json:"fate"`
+	// DueAt is the time by which the gang must end, so that the window does not affect it.
+	DueAt time.Time `json:"dueAt"`
 	// GoneAt is the time by which the gang will be gone, if that is known.
 	GoneAt time.Time `json:"goneAt,omitzero"`
 }
+
+// The fates of an Occupant.
+const (
+	// FateEnds means that the gang is expected to end in time.
+	FateEnds = "Ends"
+	// FateShrinks means that the gang continues without its pods on the nodes.
+	FateShrinks = "Shrinks"
+	FateEvicted = "Evicted"
+	FateStays   = "Stays"
+)
 
 // Booking is a waiting gang that has a start time.
 type Booking struct {

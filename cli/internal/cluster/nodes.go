@@ -138,8 +138,8 @@ func listNodes(ctx context.Context, c *apiclient.Cluster, devices claimableDevic
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
 		devices.ignoreStoppedPlugin(n)
-		state := stateOf(n)
-		if isUsable(n) && !n.Spec.Unschedulable {
+		state := stateOf(n) + devices.windowOf(n)
+		if isUsable(n) && !n.Spec.Unschedulable && devices[n.Name].Window == "" {
 			ready++
 		}
 		used := pods.used(n.Name)
@@ -175,6 +175,14 @@ func share(n *corev1.Node, used corev1.ResourceList, name corev1.ResourceName) s
 	u, requested := unitOf(string(name)), used[name]
 	return cmp.Or(strings.TrimPrefix(u.number(requested.AsApproximateFloat64()), "-"), "0") + "/" +
 		u.number(allocatable.AsApproximateFloat64())
+}
+
+// windowOf returns an addition to the state of a node in an active window, or "".
+func (d claimableDevices) windowOf(n *corev1.Node) string {
+	if name := d[n.Name].Window; name != "" {
+		return ", reserved by the window " + name
+	}
+	return ""
 }
 
 const nodeReady, nodeQuarantined = "ready", "quarantined"
@@ -259,7 +267,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	used := pods.used(name)
 	about := &output.Details{}
 	devices.ignoreStoppedPlugin(n)
-	about.Add("State", stateOf(n))
+	about.Add("State", stateOf(n)+devices.windowOf(n))
 	about.Add("Quarantine", nodequarantine.Read(n).Describe())
 	about.Add("Suspected", nodequarantine.Read(n).DescribeSuspicion())
 	about.Add("CPUs", share(n, used, "cpu"))

@@ -45,6 +45,9 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		if len(parts) > 0 {
 			t.Rows = append(t.Rows, output.Row{Cells: []string{q.Name, strings.Join(parts, "; ")}, Tone: tone})
 		}
+		for _, warning := range q.Warnings {
+			t.Rows = append(t.Rows, output.Row{Cells: []string{q.Name, "warning: " + warning}, Tone: output.ToneAction})
+		}
 	}
 	return t
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -27,6 +28,8 @@ type creation struct {
 	window          v1alpha1.NodeWindow
 	selector, start string
 	dryRun, wait    bool
+	// mayFailJobs is false if the command refuses a window that would make jobs fail.
+	mayFailJobs bool
 }
 
 // NewDrainCommand returns the command "muster drain".
@@ -36,16 +39,16 @@ func NewDrainCommand(c *apiclient.Caller) *cobra.Command {
 		Use: "drain NODE...", Short: "Empty nodes for maintenance without breaking gangs",
 		Long: `Create a maintenance window, and print when its nodes will be empty. Until then, they run jobs that end in time.
 
-By default, the window begins once the jobs with a known runtime have ended. All other jobs get their queue's notice, are
-evicted as whole gangs, and wait again. Services, VMs, notebooks and non-preemptible jobs stay, and are listed as conflicts.
-Run "kubectl drain" afterwards for those and for the pods outside queues.
+By default, the window begins once the jobs with a runtime or a time limit have ended, and at once if there are none. All
+other jobs get their queue's notice, and are evicted as whole gangs. If one of them would not run again, you need --force.
+Services, VMs, notebooks and non-preemptible jobs stay. Run "kubectl drain" afterwards for those and for the pods outside queues.
 
 The nodes stay empty until --duration has passed, or until you run "muster window delete".`,
 		Example: "  muster drain node-1 node-2 --dry-run\n  muster drain node-1 --start 2h --wait\n" +
 			`  muster drain -l rack=a --start "2030-01-31 08:00" --duration 4h`,
 		RunE: func(cmd *cobra.Command, nodes []string) error {
 			if r.window.Name == "" && len(nodes) == 1 {
-				r.window.Name = "drain-" + nodes[0]
+				r.window.Name = "drain-" + nodeName(nodes[0])
 			} else if r.window.Name == "" {
 				r.window.GenerateName = "drain-"
 			}
@@ -54,11 +57,12 @@ The nodes stay empty until --duration has passed, or until you run "muster windo
 	}
 	r.addFlags(cmd)
 	cmd.Flags().StringVar(&r.window.Name, "name", "", "name of the window (default: drain-NODE, or a generated name)")
+	cmd.Flags().BoolVar(&r.mayFailJobs, "force", false, "also evict jobs that will fail as a result")
 	return cmd
 }
 
 func newCreateCommand(c *apiclient.Caller) *cobra.Command {
-	var r creation
+	r := creation{mayFailJobs: true}
 	cmd := &cobra.Command{
 		Use: "create NAME [NODE...]", Short: "Plan maintenance, or reserve nodes for queues", Args: cobra.MinimumNArgs(1),
 		Long: `Create a window, and print its conflicts and the jobs that it will evict. Without --queue, it is for maintenance: see
@@ -94,15 +98,17 @@ func (r *creation) addFlags(cmd *cobra.Command) {
 func (r *creation) complete(cmd *cobra.Command, nodes []string, now time.Time) (err error) {
 	spec := &r.window.Spec
 	switch hasSelector := cmd.Flags().Changed("selector"); {
-	case hasSelector == (len(nodes) > 0):
+	case hasSelector && len(nodes) > 0:
 		return errors.New("name the nodes, or select them with --selector, but not both")
+	case !hasSelector && len(nodes) == 0:
+		return fmt.Errorf("no nodes are given: use \"%s\", or --selector", cmd.UseLine())
 	case hasSelector:
 		if spec.NodeSelector, err = metav1.ParseToLabelSelector(r.selector); err != nil {
 			return fmt.Errorf("invalid --selector: use a value such as rack=a, or \"rack notin (a,b)\": %w", err)
 		}
 	}
 	for _, node := range nodes {
-		spec.Nodes = append(spec.Nodes, strings.TrimPrefix(node, "node/")) // as in the output of "kubectl get nodes -o name"
+		spec.Nodes = append(spec.Nodes, nodeName(node))
 	}
 	for flag, text := range map[string]string{"duration": spec.Duration, "lead-time": spec.LeadTime} {
 		if _, invalid := timespan.Parse(text); invalid == nil {
@@ -118,6 +124,9 @@ func (r *creation) complete(cmd *cobra.Command, nodes []string, now time.Time) (
 	}
 	return nil
 }
+
+// nodeName also accepts the output of "kubectl get nodes -o name".
+func nodeName(argument string) string { return strings.TrimPrefix(argument, "node/") }
 
 var startLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04", time.DateOnly}
 
@@ -158,42 +167,86 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	if err != nil {
 		return err
 	}
-	w, err := scheduler.CheckWindow(ctx, o.Name, &o.Spec)
+	w, outcomes, err := r.plan(ctx, conn, scheduler.CheckWindow)
 	if err != nil {
 		return err
 	}
-	if w.Nodes == 0 || len(o.Spec.Nodes) > 0 && w.Nodes < sets.New(o.Spec.Nodes...).Len() {
-		return fmt.Errorf(`%s; see "muster nodes"`, cmp.Or(append(w.Conflicts, "the window has already ended")...))
-	}
-	if o.Spec.Schedule == "" {
-		o.Spec.Start, o.Spec.TimeZone = new(metav1.NewTime(w.Start)), ""
+	lines := func() []string { return describe(output.TerminalOf(cmd.OutOrStdout()), w, outcomes) }
+	if len(outcomes) > 0 && outcomes[0].fails() && !r.mayFailJobs && !r.dryRun {
+		return cmp.Or(show(cmd, lines()),
+			errors.New("the window is not created, because jobs would fail. Wait until they have ended, or add --force"))
 	}
 	options, done := []client.CreateOption{client.DryRunAll}, "would be created"
 	if !r.dryRun {
 		options, done = nil, "created"
 	}
-	if err := conn.Create(ctx, o, options...); apierrors.IsAlreadyExists(err) {
+	if err := createOrReplace(ctx, conn, o, options...); apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf(`window %s already exists. Choose another name, or change it with "kubectl edit nodewindow %[1]s"`, o.Name)
 	} else if err != nil {
 		return withoutCRD(err)
 	}
 	w.Name = o.Name
-	if err := show(cmd, append([]string{"window/" + o.Name + " " + done}, describe(output.TerminalOf(cmd.OutOrStdout()), w)...)); err != nil {
+	if err := show(cmd, append([]string{"window/" + o.Name + " " + done}, lines()...)); err != nil {
 		return err
 	}
 	if !r.wait {
 		return nil
 	}
-	return awaitEmpty(ctx, cmd, o.Name, scheduler.Window)
+	return awaitEmpty(ctx, cmd, o.Name, w.Start.Truncate(time.Second), scheduler.Window)
+}
+
+// createOrReplace creates a window. It takes over the name of a window that has ended.
+func createOrReplace(ctx context.Context, conn client.Client, o *v1alpha1.NodeWindow, options ...client.CreateOption) error {
+	err := conn.Create(ctx, o, options...)
+	var old v1alpha1.NodeWindow
+	if !apierrors.IsAlreadyExists(err) || conn.Get(ctx, client.ObjectKeyFromObject(o), &old) != nil || old.Status.State != "Ended" {
+		return err
+	}
+	if len(options) > 0 { // a dry run
+		return nil
+	}
+	if err := conn.Delete(ctx, &old, client.Preconditions{ResourceVersion: &old.ResourceVersion}); err != nil {
+		return err
+	}
+	return conn.Create(ctx, o)
+}
+
+// plan returns the effect of the window, and sets its start unless it has a schedule.
+func (r *creation) plan(
+	ctx context.Context, conn client.Reader, check func(context.Context, string, *v1alpha1.NodeWindowSpec) (*explainv1.Window, error),
+) (*explainv1.Window, []outcome, error) {
+	spec := &r.window.Spec
+	w, err := check(ctx, r.window.Name, spec)
+	if err != nil {
+		return nil, nil, err
+	}
+	if w.Nodes == 0 || w.Nodes < sets.New(spec.Nodes...).Len() {
+		return nil, nil, fmt.Errorf(`%s; see "muster nodes"`, cmp.Or(append(w.Conflicts, "the window has already ended")...))
+	}
+	outcomes := outcomesOf(ctx, conn, w)
+	if spec.Schedule != "" {
+		return w, outcomes, nil
+	}
+	isChosen := spec.Start != nil
+	spec.Start, spec.TimeZone = &metav1.Time{Time: w.Start}, ""
+	if delay := delayForLimits(outcomes); delay > 0 && !isChosen {
+		spec.Start.Time = w.Start.Add(delay)
+		return r.plan(ctx, conn, check)
+	}
+	return w, outcomes, nil
 }
 
 // awaitEmpty waits until a window is active and no workload of another queue is on its nodes.
-func awaitEmpty(ctx context.Context, cmd *cobra.Command, name string, get func(context.Context, string) (*explainv1.Window, error)) error {
+func awaitEmpty(
+	ctx context.Context, cmd *cobra.Command, name string, start time.Time, get func(context.Context, string) (*explainv1.Window, error),
+) error {
 	const interval, patience = time.Second, time.Minute
 	shown, answered := "", time.Now()
 	for pause.For(ctx, interval) == nil {
 		w, err := get(ctx, name)
-		if err != nil && time.Since(answered) > patience { // The scheduler may restart, or not have the window yet.
+		if problem := (&explainv1.Problem{}); shown != "" && errors.As(err, &problem) && problem.Status == http.StatusNotFound {
+			return fmt.Errorf("window %s was deleted, and its nodes did not become free", name)
+		} else if err != nil && time.Since(answered) > patience { // The scheduler may restart, or not have the window yet.
 			return fmt.Errorf("stopped waiting: %w", err)
 		} else if err != nil {
 			continue
@@ -201,6 +254,8 @@ func awaitEmpty(ctx context.Context, cmd *cobra.Command, name string, get func(c
 		switch answered = time.Now(); {
 		case w.State == "Active" && w.Occupied == 0:
 			return show(cmd, []string{"The nodes are free."})
+		case w.State == "Ended" && w.Start.Before(start): // The scheduler still has the window that this one replaces.
+			continue
 		case w.State != "Active" && w.State != "Upcoming":
 			return fmt.Errorf("window %s is %s, and its nodes did not become free", name, strings.ToLower(w.State))
 		}

@@ -87,7 +87,11 @@ func newShowCommand(c *apiclient.Caller) *cobra.Command {
 			if format != "" {
 				return output.PrintAs(cmd.OutOrStdout(), format, w)
 			}
-			return show(cmd, describe(output.TerminalOf(cmd.OutOrStdout()), w))
+			conn, err := c.Connect()
+			if err != nil {
+				return err
+			}
+			return show(cmd, describe(output.TerminalOf(cmd.OutOrStdout()), w, outcomesOf(cmd.Context(), conn, w)))
 		},
 	}
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml")
@@ -137,7 +141,7 @@ func withoutCRD(err error) error {
 const maxShown = 20
 
 // describe returns the lines that show a window, its conflicts and its workloads.
-func describe(t output.Terminal, w *explainv1.Window) []string {
+func describe(t output.Terminal, w *explainv1.Window, outcomes []outcome) []string {
 	d := &output.Details{}
 	d.Add("Window", w.Name+", "+strings.ToLower(w.State))
 	if w.State != "Invalid" {
@@ -158,7 +162,7 @@ func describe(t output.Terminal, w *explainv1.Window) []string {
 	case w.State == "Active" && w.Occupied == 0:
 		d.Add("Free", "now")
 	case w.EmptyAt.IsZero():
-		d.Add("Free", "only after you have resolved the conflicts")
+		d.Add("Free", "only after you have stopped or moved the workloads that stay")
 	default:
 		d.Add("Free", "by "+formatTime(w.EmptyAt))
 	}
@@ -166,32 +170,13 @@ func describe(t output.Terminal, w *explainv1.Window) []string {
 		d.Add("Conflict", conflict)
 	}
 	lines := t.Lines(&d.Table)
-	if len(w.Workloads) > 0 {
-		lines = append(append(lines, ""), t.Lines(workloadsOf(w))...)
+	if len(outcomes) > 0 {
+		lines = append(append(lines, ""), t.Lines(tableOfOutcomes(outcomes))...)
 	}
-	if more := w.Occupied - min(len(w.Workloads), maxShown); more > 0 {
+	if more := w.Occupied - len(w.Workloads) + max(len(outcomes)-maxShown, 0); more > 0 {
 		lines = append(lines, output.CountWithVerb(more, "other workload")+" on the nodes.")
 	}
 	return lines
-}
-
-var fates = map[string]string{"Ends": "ends by", "Evicted": "is evicted by", "Stays": "stays until"}
-
-// workloadsOf lists the workloads that need the most attention first.
-func workloadsOf(w *explainv1.Window) *output.Table {
-	t := &output.Table{Headings: []string{"NAMESPACE", "WORKLOAD", "QUEUE", "OUTCOME"}}
-	for _, fate := range []string{"Stays", "Evicted", "Ends"} {
-		for _, o := range w.Workloads {
-			outcome := fates[o.Fate] + " " + formatTime(o.GoneAt)
-			if o.GoneAt.IsZero() {
-				outcome = "stays"
-			}
-			if o.Fate == fate && len(t.Rows) < maxShown {
-				t.Rows = append(t.Rows, output.Row{Cells: []string{o.Namespace, strings.ToLower(o.Kind) + "/" + o.Name, o.Queue, outcome}})
-			}
-		}
-	}
-	return t
 }
 
 func purposeOf(w *explainv1.Window) string {

@@ -76,6 +76,14 @@ func (b *blueprint) api(spec *APISpec) (component, error) {
 	return c, nil
 }
 
+// usersConfig returns the scheduler's setting that the chart derives from api.enabled.
+func (s *Spec) usersConfig() string {
+	if s.API == nil {
+		return ""
+	}
+	return "queues: {identifyUsers: true}"
+}
+
 // apiURL returns the URL of the HTTP API for clients outside the cluster, or "" if muster-api is disabled.
 func (b *blueprint) apiURL() string {
 	if b.spec.API == nil {

@@ -62,7 +62,7 @@ func (b *blueprint) scheduler(spec SchedulerSpec) ([]component, error) {
 // they do not cap the scheduler's throughput.
 func (b *blueprint) schedulerConnection(spec SchedulerSpec) ([]string, error) {
 	if spec.Program == musterProgram && spec.Binary == "" {
-		return b.chartArgs(musterProgram, spec.Name, spec.Config, b.spec.prePullConfig(), b.spec.colocationConfig())
+		return b.chartArgs(musterProgram, spec.Name, spec.Config, b.spec.prePullConfig(), b.spec.colocationConfig(), b.spec.usersConfig())
 	}
 	kubeconfig := b.paths.kubeconfig(spec.Name)
 	if spec.Config == "" {

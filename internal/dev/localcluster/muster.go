@@ -114,6 +114,7 @@ func schedulerValues(configuration string, spec *Spec) (values string, err error
 	}
 	c.PrePull.Enabled = c.PrePull.Enabled || spec.PrePull
 	c.Colocation.Lending = c.Colocation.Lending || spec.Colocation
+	c.Queues.IdentifyUsers = c.Queues.IdentifyUsers || spec.API != nil
 	text, err := json.Marshal(c)
 	return fmt.Sprintf("config: %s", text), err
 }

@@ -28,7 +28,7 @@ func Parse(expression, zone string, since time.Time) (Times, *field.Error) {
 	zone = cmp.Or(zone, "Local")
 	if _, err := time.LoadLocation(zone); err != nil {
 		return nil, field.Invalid(field.NewPath("spec", "timeZone"), zone,
-			"is not a time zone that is known here; write Local, UTC or a name such as Europe/Paris")
+			"is not a known time zone; use UTC or a name such as Europe/Paris")
 	}
 	path, text := field.NewPath("spec", "schedule"), strings.TrimSpace(expression)
 	if !HasZone(text) {

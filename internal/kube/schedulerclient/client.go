@@ -78,9 +78,10 @@ func (c *Client) gang(ctx context.Context, namespace, kind, name string, alterna
 }
 
 // GPUsOf describes the GPUs of the gang that a pod belongs to. It returns nil if the pod belongs to no gang.
-func (c *Client) GPUsOf(ctx context.Context, namespace, pod string) (*explainv1.HeldGPUs, error) {
+func (c *Client) GPUsOf(ctx context.Context, namespace, pod string, alsoIdle []string) (*explainv1.HeldGPUs, error) {
 	var g v1alpha1.Gang
-	err := c.send(ctx, c.rest.Get().Namespace(namespace).Resource("gangs").Name(pod).Param("kind", "pod").Param("gpus", "true"), &g)
+	err := c.send(ctx, c.rest.Get().Namespace(namespace).Resource("gangs").Name(pod).Param("kind", "pod").Param("gpus", "true").
+		Param("alsoIdle", strings.Join(alsoIdle, ",")), &g)
 	if problem, ok := errors.AsType[*explainv1.Problem](err); ok && problem.Status == http.StatusNotFound {
 		return nil, nil
 	}

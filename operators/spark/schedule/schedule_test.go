@@ -239,7 +239,7 @@ func TestMistakesNameTheField(t *testing.T) {
 		"a day that never comes":  {schedule("0 0 30 2 *"), "spec.schedule: \"0 0 30 2 *\" has no time"},
 		"a zone alone":            {schedule("TZ=UTC"), "spec.schedule: \"TZ=UTC\" names a time zone and no times"},
 		"a zone in it that isn't": {schedule("TZ=Atlantis/City 0 2 * * *"), "spec.schedule: \"TZ=Atlantis/City 0 2 * * *\" is not a schedule"},
-		"a zone that isn't":       {func(app *v1beta2.ScheduledSparkApplication) { app.Spec.TimeZone = "Atlantis/City" }, "spec.timeZone: \"Atlantis/City\" is not a time zone"},
+		"a zone that isn't":       {func(app *v1beta2.ScheduledSparkApplication) { app.Spec.TimeZone = "Atlantis/City" }, "spec.timeZone: \"Atlantis/City\" is not a known time zone"},
 		"a policy that isn't":     {policy("Maybe"), `spec.concurrencyPolicy: "Maybe" is not supported. Use "Allow", `},
 		"fewer runs than none":    {func(app *v1beta2.ScheduledSparkApplication) { app.Spec.FailedRunHistoryLimit = ptr.To[int32](-1) }, "spec.failedRunHistoryLimit: -1 is negative"},
 		"a template that can't be read": {func(app *v1beta2.ScheduledSparkApplication) {

@@ -40,6 +40,9 @@ func (w *World) SetHours(hours map[string]float64) {
 func (w *World) SetWindows(all ...window.Window) {
 	w.Windows = slices.Clone(all)
 	for i := range all {
+		for in := &w.Windows[i]; in.Period > 0 && !in.End.After(w.Now); {
+			in.Start, in.End = in.Start.Add(in.Period), in.End.Add(in.Period)
+		}
 		w.Windows[i].SetState(w.Now)
 	}
 	w.post("windows", core.WindowsSet{Windows: w.Windows})

@@ -26,6 +26,7 @@ var tenantIndependent = map[string]bool{
 var lists = map[string]string{
 	"list-jobs": "/v1/jobs", "count-jobs": "/v1/job-counts", "list-nodes": "/v1/nodes", "get-load": "/v1/load", "livy-list-batches": "/livy/batches", "livy-list-sessions": "/livy/sessions",
 	"list-kernels": "/gateway/api/kernels", "list-kernel-sessions": "/gateway/api/sessions", "list-namespaces": "/v1/namespaces",
+	"list-windows": "/v1/windows",
 }
 
 // createBodies has the request bodies that create objects other than jobs, by path. The objects fit on no node, so the

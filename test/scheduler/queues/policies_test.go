@@ -54,7 +54,7 @@ func TestLimitsPerUserAndABudget(t *testing.T) {
 	s.await("ann's second job still waits", func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, func(p *corev1.Pod) bool { return has("ann-2")(p) && p.Spec.NodeName == "" }) == 1
 	})
-	s.requireOutput("explain ann-2", "its user has 2 GPUs")
+	s.requireOutput("explain ann-2", "user ann has 2 GPUs")
 	s.requireOutput("whatif 1 --gpus 2 --queue lab --as bob --as-group system:masters", "at most 3 GPUs")
 	s.requireOutput("whatif 1 --gpus 2 --queue lab --as eve --as-group system:masters", "would start now")
 

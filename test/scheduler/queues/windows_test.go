@@ -56,7 +56,7 @@ func TestAWindowDrainsNodesAndEnds(t *testing.T) {
 	s.await("a node is known", func(pods []*corev1.Pod) bool { node = pods[0].Spec.NodeName; return true })
 
 	s.requireOutput("drain missing", "error: node missing does not exist")
-	s.requireOutput("drain "+node+" --start 2h --dry-run", "would be created", "job/wide", "is evicted by")
+	s.requireOutput("drain "+node+" --start 2h --dry-run", "would be created", "job/wide", "and waits again")
 	s.requireOutput("window list", "There are no windows")
 	s.applyText(`{apiVersion: muster.sh/v1alpha1, kind: NodeWindow, metadata: {name: typo}, spec: {nodeSelector: {}, schedule: nightly, duration: 1h}}`)
 	s.must(c.AwaitGlobal(ctx, v1alpha1.NodeWindowResource, "typo", "the error is reported", func(w *unstructured.Unstructured) bool {
@@ -68,6 +68,7 @@ func TestAWindowDrainsNodesAndEnds(t *testing.T) {
 	s.must(c.Outage(ctx, testcluster.MusterComponent))
 	s.submitJob("narrow", 1, "")
 	s.run("narrow", 1)
+	s.requireOutput("nodes", "ready, reserved by the window repair")
 	s.requireOutput("explain wide", "reserved by the window repair")
 	s.requireOutput("whatif 2 --gpus 2 --queue lab", "reserved by the window repair")
 	s.requireOutput("window create course "+node+" --start 1h --duration 1h --queue lab --dry-run", "window repair", "overlaps on 1 node")
@@ -114,7 +115,7 @@ func TestIdleGPUsGoToAWaitingJob(t *testing.T) {
 	}
 	s.must(store.Insert(ctx, strings.NewReader(samples.String())))
 	s.submitJob("next", 1, "")
-	s.awaitEvent("idle", "GPUsIdle", "it will be suspended at")
+	s.awaitEvent("idle", "GPUsIdle", "it will be suspended after")
 	s.requireOutput("status idle", "another job waits for them")
 	s.requireOutput("queues", "idle GPUs are released after 1m")
 	s.run("next", 1)

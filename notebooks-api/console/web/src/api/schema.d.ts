@@ -2615,6 +2615,7 @@ export interface components {
             idle?: components["schemas"]["IdleGPUPolicy"];
             /** Format: int64 */
             whole: number;
+            wouldSuffice?: boolean;
         };
         IdleGPUPolicy: {
             onlyReports?: boolean;
@@ -3330,6 +3331,7 @@ export interface components {
             system?: {
                 [key: string]: string;
             };
+            window?: string;
             zones?: components["schemas"]["NUMAZone"][] | null;
         };
         NodeAllocation: {
@@ -3531,12 +3533,15 @@ export interface components {
             name: string;
         };
         Occupant: {
+            /** Format: date-time */
+            dueAt: string;
             fate: string;
             /** Format: date-time */
             goneAt?: string;
             kind: string;
             name: string;
             namespace: string;
+            pod?: string;
             queue: string;
         };
         PlacementForecast: {
@@ -3729,6 +3734,7 @@ export interface components {
             userTurns?: boolean;
             /** Format: int64 */
             waiting: number;
+            warnings?: string[] | null;
             /** Format: int64 */
             weight: number;
         };

@@ -66,11 +66,11 @@ function Head({ pool: { name, machines } }: { pool: Pool }) {
   return <div className="head"><h2>{name || 'No GPUs'}</h2><span className="q">{count(machines.length, 'node')}, {freeText}</span></div>
 }
 
-const stateLabels: Record<string, string> = { Cordoned: 'cordoned', NotReady: 'not ready', Quarantined: 'quarantined' }
+const stateLabels: Record<string, string> = { Cordoned: 'cordoned', InWindow: 'reserved by a window', NotReady: 'not ready', Quarantined: 'quarantined' }
 
 const Tile = memo(function Tile({ machine, holder, selected, choose }: { machine: Machine; holder: string; selected: boolean; choose: (node: string) => void }) {
   const { name, state, cpus } = machine
-  const stateClass = { Cordoned: 'off', NotReady: 'not-ready', Quarantined: 'not-ready' }[state] ?? ''
+  const stateClass = { Cordoned: 'off', InWindow: 'off', NotReady: 'not-ready', Quarantined: 'not-ready' }[state] ?? ''
   const selectedUsage = machine.held.find(({ id }) => id !== '' && id === holder)?.cpus ?? 0
   const others = machine.usedCPUs - selectedUsage
   return (

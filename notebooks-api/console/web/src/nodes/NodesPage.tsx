@@ -71,6 +71,7 @@ function health(machines: Machine[]): string {
   const problems = [
     ...describe(machines.filter(({ state }) => state === 'NotReady'), 'not ready'),
     ...describe(machines.filter(({ state }) => state === 'Cordoned'), 'cordoned'),
+    ...describe(machines.filter(({ state }) => state === 'InWindow'), 'reserved by a window'),
     ...describe(machines.filter(({ state }) => state === 'Quarantined'), 'quarantined'),
     ...machines.filter((m) => m.unhealthyGPUs > 0).slice(0, 3).map((m) => `${count(m.unhealthyGPUs, 'GPU')} on ${m.name} can’t be used`),
   ]

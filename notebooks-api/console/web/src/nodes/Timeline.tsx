@@ -45,12 +45,14 @@ export function Timeline() {
   spans.sort((a, b) => a.start.getTime() - b.start.getTime())
   const hour = 3_600_000
   const length = 1.1 * Math.max(hour, ...spans.map(({ start, end }) => (end ?? start).getTime() - now.getTime()))
-  const percentOf = (at: Date) => Math.max(0, (100 * (at.getTime() - now.getTime())) / length)
+  // The scale is a square root, so that a window next week leaves room for today.
+  const percentOf = (at: Date) => 100 * Math.sqrt(Math.max(0, at.getTime() - now.getTime()) / length)
+  const ticks = [1 / 3, 2 / 3].map((part) => formatTime(new Date(now.getTime() + part * part * length), now))
   return (
     <section className="timeline" aria-labelledby="timeline">
       <div className="head"><h2 id="timeline">Timeline</h2></div>
       <ol>
-        {spans.length > 0 && <li aria-hidden="true"><span /><span className="axis q"><span>now</span><span>{formatTime(new Date(now.getTime() + length), now)}</span></span></li>}
+        {spans.length > 0 && <li aria-hidden="true"><span /><span className="ticks q">{['now', ...ticks].map((tick, i) => <span key={i}>{tick}</span>)}</span></li>}
         {spans.map(({ name, kind, what, start, end, nodes, conflicts }, i) => (
           <li key={i}>
             <span>

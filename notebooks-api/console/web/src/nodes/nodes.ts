@@ -80,7 +80,7 @@ function machineOf(node: Node): Machine {
   const [gpus, cpus] = [gpusOf(node.allocatable), amount(node.allocatable.cpu)]
   const free = node.state === 'Ready' ? node.free : undefined
   return {
-    name: node.name, state: node.state, model: node.gpu ?? '', held, node,
+    name: node.name, state: node.state === 'Ready' && node.window ? 'InWindow' : node.state, model: node.gpu ?? '', held, node,
     gpus, freeGPUs: gpusOf(free), usedGPUs: gpus - gpusOf(node.free), unhealthyGPUs: (node.zones ?? []).reduce((sum, zone) => sum + gpusOf(zone.ill), 0),
     cpus, freeCPUs: amount(free?.cpu), usedCPUs: cpus - amount(node.free?.cpu),
   }

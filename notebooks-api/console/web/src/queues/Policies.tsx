@@ -13,7 +13,7 @@ function policiesOf(queue: Queue, resource: Resource): string[] {
   if (idleGPUs) parts.push(`idle GPUs are ${idleGPUs.onlyReports ? 'reported' : 'released'} after ${formatDuration(1000 * idleGPUs.timeoutSeconds)}`)
   if (budget) parts.push(`${budget.used.toFixed(2)} of ${budget.gpuHours} GPU hours used this month`)
   if (budget && budget.used >= budget.gpuHours) parts.push('goes last')
-  return parts
+  return [...parts, ...(queue.warnings ?? []).map((warning) => `warning: ${warning}`)]
 }
 
 export function Policies({ queues, resource }: { queues: Queue[]; resource: Resource }) {

@@ -1,0 +1,75 @@
+package windows
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/yaml"
+
+	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
+)
+
+func newCluster(t *testing.T) *fake.ClientBuilder {
+	t.Helper()
+	scheme, err := jobview.NewScheme()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fake.NewClientBuilder().WithScheme(scheme)
+}
+
+func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
+	const (
+		job     = `{apiVersion: batch/v1, kind: Job, metadata: {name: w}, status: {active: 8, startTime: "2030-01-01T11:00:00Z"}, spec: {%s}}`
+		ofJob   = `labels: {batch.kubernetes.io/job-name: w}`
+		spark   = `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, metadata: {name: w}, spec: {%s}}`
+		ofSpark = `labels: {sparkoperator.k8s.io/app-name: w, spark-role: driver}`
+		ignores = `backoffLimit: 0, podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}`
+		ofWeb   = `labels: {pod-template-hash: abc}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-abc, controller: true}]`
+	)
+	due := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+	for _, test := range []struct{ workload, pod, want string }{
+		{fmt.Sprintf(job, "backoffLimit: 6"), ofJob, "job/w is evicted by 2030-01-01 12:01 UTC, and fails: its evicted pods"},
+		{fmt.Sprintf(job, "backoffLimit: 8"), ofJob, "and waits again 0s"},
+		{fmt.Sprintf(job, ignores), ofJob, "and waits again 0s"},
+		{fmt.Sprintf(job, "activeDeadlineSeconds: 1800"), ofJob, "job/w ends by 2030-01-01 11:30 UTC 0s"},
+		{fmt.Sprintf(job, "activeDeadlineSeconds: 7200, "+ignores), ofJob, "and waits again 1h0m10s"},
+		{fmt.Sprintf(spark, ""), ofSpark, "spark/w is evicted by 2030-01-01 12:01 UTC, and fails: it has no restartPolicy"},
+		{fmt.Sprintf(spark, "restartPolicy: {type: OnFailure}"), ofSpark, "and waits again"},
+		{"", "labels: {}", "pod/p is evicted by 2030-01-01 12:01 UTC, and fails: no controller"},
+		{"", ofWeb, "deployment/web is evicted"},
+	} {
+		cluster := newCluster(t)
+		for _, text := range []string{test.workload, "{apiVersion: v1, kind: Pod, metadata: {name: p, " + test.pod + "}}"} {
+			if o := (&unstructured.Unstructured{}); text != "" {
+				if err := yaml.Unmarshal([]byte(text), o); err != nil {
+					t.Fatal(err)
+				}
+				o.SetNamespace("team")
+				cluster.WithObjects(o)
+			}
+		}
+		o := explainv1.Occupant{Namespace: "team", Kind: "Pod", Name: "p", Pod: "p", Fate: "Evicted", DueAt: due, GoneAt: due.Add(time.Minute)}
+		all := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{Workloads: []explainv1.Occupant{o, o}})
+		if got := fmt.Sprint(all[0].name, " ", &all[0], " ", delayForLimits(all)); len(all) != 1 || !strings.Contains(got, test.want) {
+			t.Errorf("%s: got %d rows and %q, want %q", test.workload, len(all), got, test.want)
+		}
+	}
+}
+
+func TestOnlyAnEndedWindowIsReplaced(t *testing.T) {
+	for state, isReplaced := range map[string]bool{"Ended": true, "Active": false, "": false} {
+		old, next := &v1alpha1.NodeWindow{}, &v1alpha1.NodeWindow{}
+		old.Name, old.Status.State, next.Name = "drain", state, "drain"
+		cluster := newCluster(t).WithObjects(old).Build()
+		if err := createOrReplace(t.Context(), cluster, next); (err == nil) != isReplaced {
+			t.Errorf("state %q: got %v", state, err)
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package jobview
+
+import (
+	"time"
+
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/podloss"
+)
+
+// WhyEvictionFails returns why a running job would fail if all its pods were evicted. It returns "" if the job would run again, or if
+// that depends on another project's operator.
+func (j *Job) WhyEvictionFails() string {
+	allowed, isLimited, _ := podloss.Allowed(j.Object) // The status reports an invalid annotation.
+	switch o := j.Object.(type) {
+	case *sparkv1beta2.SparkApplication:
+		if policy := o.Spec.RestartPolicy.Type; allowed == 0 && (policy == "" || policy == sparkv1beta2.RestartPolicyNever) {
+			return "it has no restartPolicy, and no " + v1alpha1.InfrastructureRetriesAnnotation
+		}
+		return ""
+	case *batchv1.Job:
+		left := ptr.Deref(o.Spec.BackoffLimit, 0) - o.Status.Failed
+		if podloss.CountsAsFailure(o) && (o.Status.Active > left || ptr.Deref(o.Spec.BackoffLimitPerIndex, 1) == 0) {
+			return "its evicted pods would exceed its backoff limit, and no podFailurePolicy ignores them"
+		}
+	}
+	switch {
+	case j.Kind == Submitted:
+		return "nothing restarts a driver from spark-submit"
+	case isLimited && !j.Kind.External && len(podloss.LossesOf(j.Object).Times) >= allowed:
+		return "it has used up its " + v1alpha1.InfrastructureRetriesAnnotation
+	}
+	return ""
+}
+
+// EndsBy returns the time by which the deadline or the time limit of a job ends it, given one of its running pods. It returns the zero
+// time if there is no limit, and for Spark, whose limit is in the driver's pod.
+func (j *Job) EndsBy(pod *corev1.Pod) time.Time {
+	if j.Kind.runsSpark {
+		return time.Time{}
+	}
+	if run := j.Kind.RunOf(j.Object); run.Deadline != nil && !run.Since.IsZero() {
+		return run.Since.Add(time.Duration(min(*run.Deadline, timespan.Seconds(timespan.Forever))) * time.Second)
+	}
+	limit, err := timespan.Parse(j.Object.GetAnnotations()[v1alpha1.TimeLimitAnnotation])
+	if err != nil || pod.Status.StartTime == nil {
+		return time.Time{}
+	}
+	return pod.Status.StartTime.Add(limit)
+}
