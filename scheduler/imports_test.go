@@ -40,7 +40,7 @@ var rules = map[string]rule{
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking preemption"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
-	"window":     {pure: true, knows: "gang cluster booking"},
+	"window":     {pure: true, knows: "gang cluster booking internal/job/timetable"},
 	"core":       {pure: true, knows: "window ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpupacking"},
 	"journal":    {pure: true, knows: "resource core"},
 

@@ -3,8 +3,6 @@ package core
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
@@ -95,7 +93,10 @@ func startsOn(m *Machine, g *group, idle []gang.ID, nodes []string) bool {
 
 // startsWithout reports whether the end of some gangs removes the obstacle of a waiting gang. If that is capacity, it returns a placement.
 func startsWithout(m *Machine, g *group, ended []gang.ID) ([]planner.Share, bool) {
-	gone := sets.New(ended...)
+	gone := map[gang.ID]bool{}
+	for _, id := range ended {
+		gone[id] = true
+	}
 	if r := g.overCap(); r != nil {
 		used := r.Used
 		for id := range gone {
@@ -106,9 +107,9 @@ func startsWithout(m *Machine, g *group, ended []gang.ID) ([]planner.Share, bool
 		return nil, used+r.Asked <= r.Limit
 	}
 	if lacks := g.quota.lacks; lacks != nil && !lacks.OfCluster() {
-		return nil, m.queues.Future().HasQuota(g.queueName(), g.demand(g.need()), sets.List(gone))
+		return nil, m.queues.Future().HasQuota(g.queueName(), g.demand(g.need()), ordered.Keys(gone))
 	}
-	shares, v := planWithout(m.book, m.request(g, g.need()).Request, gone.Has)
+	shares, v := planWithout(m.book, m.request(g, g.need()).Request, func(id gang.ID) bool { return gone[id] })
 	return shares, v.Code == ""
 }
 

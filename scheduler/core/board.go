@@ -17,6 +17,8 @@ type Board struct {
 	nodes  sync.Map // node name -> []Held
 	zones  sync.Map // node name -> *Zones
 	places sync.Map // gang.PodID -> Placement
+	// windows holds the nodes that have an active window.
+	windows sync.Map // node name -> window name
 	// offered holds the schedulable nodes that the Machine has processed.
 	offered         sync.Map // node name -> true
 	anyBelowMinimum atomic.Bool
@@ -120,6 +122,21 @@ func (b *Board) IsHeldBack(node string) bool {
 	}
 	_, offered := b.offered.Load(node)
 	return !offered
+}
+
+// WindowOn returns the name of a window that is active on a node, or "".
+func (b *Board) WindowOn(node string) string {
+	v, _ := b.windows.Load(node)
+	name, _ := v.(string)
+	return name
+}
+
+func (b *Board) setWindow(node, name string) {
+	if name == "" {
+		b.windows.Delete(node)
+	} else {
+		b.windows.Store(node, name)
+	}
 }
 
 func (b *Board) setOffered(node string, is bool) {

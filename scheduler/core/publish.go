@@ -26,6 +26,7 @@ func (m *Machine) Publish(b *Board) {
 	for name := range m.changedNodes {
 		n := m.book.Node(name)
 		b.setOffered(name, n != nil && n.Ready && !n.Unschedulable)
+		b.setWindow(name, m.windows.ActiveOn(name))
 	}
 	if len(m.changedNodes) > 0 {
 		m.changedNodes = map[string]bool{}

@@ -28,8 +28,8 @@ type WindowRecord struct {
 type Occupant struct {
 	Owner gang.Object
 	Queue string
-	// Pod is the name of any member.
-	Pod  string
+	// Pods lists the names of the members on the nodes.
+	Pods []string
 	Fate Fate
 	// DueAt is the time of the gang's notice. GoneAt is zero if the gang stays for an unknown time.
 	DueAt, GoneAt time.Time
@@ -139,8 +139,11 @@ func earliestWindow(now time.Time, gangs []*group) time.Time {
 func (g *group) asOccupant(r *WindowRecord) Occupant {
 	s, w := g.stay(), &r.Window
 	o := Occupant{Owner: g.decl.Owner, Queue: g.queueName(), Fate: IsEvicted, DueAt: s.LeavesAt(w)}
-	if len(g.order) > 0 {
-		o.Pod = g.order[0].Name
+	leavesWhole := g.phase != Started
+	for _, mem := range g.order {
+		if _, isSelected := slices.BinarySearch(r.Selected, mem.node); isSelected {
+			o.Pods, leavesWhole = append(o.Pods, mem.Name), leavesWhole || mem.runs() && !g.leavesAlone(mem)
+		}
 	}
 	o.GoneAt = latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace)
 	switch endsInTime := !s.End.IsZero() && !s.End.After(s.LeavesAt(w)); {
@@ -152,10 +155,7 @@ func (g *group) asOccupant(r *WindowRecord) Occupant {
 		o.Fate, o.GoneAt = EndsInTime, s.End
 	case g.staysInWindows():
 		o.Fate, o.GoneAt, o.Conflict = Stays, s.End, g.describeStay()
-	case g.phase == Started && !slices.ContainsFunc(g.order, func(mem *member) bool {
-		_, isSelected := slices.BinarySearch(r.Selected, mem.node)
-		return isSelected && mem.runs() && !g.leavesAlone(mem)
-	}):
+	case !leavesWhole:
 		o.Fate = Shrinks
 	}
 	return o
@@ -186,16 +186,16 @@ func conflictsOf(m *Machine, r *WindowRecord) (conflicts []string) {
 			conflicts = append(conflicts, fmt.Sprintf("queue %.253s does not exist", name))
 		}
 	}
-	shared := map[string]int{}
+	shared := map[*window.Window]int{}
 	for _, node := range r.Selected {
 		for _, other := range m.windows.On(node) {
-			if other.Name != r.Name && other.Overlaps(&r.Window) {
-				shared[other.String()]++
-			}
+			shared[other]++
 		}
 	}
-	for _, other := range ordered.Keys(shared) {
-		conflicts = append(conflicts, fmt.Sprintf("window %s overlaps on %s", other, gang.Plural(shared[other], "node", "nodes")))
+	for _, other := range m.windows.Current {
+		if n := shared[other]; n > 0 && other.Name != r.Name && other.Overlaps(&r.Window) {
+			conflicts = append(conflicts, fmt.Sprintf("window %s overlaps on %s", other.Name, gang.Plural(n, "node", "nodes")))
+		}
 	}
 	if n := countBookingsIn(m, r); n > 0 {
 		conflicts = append(conflicts, gang.Plural(n, "waiting job loses its", "waiting jobs lose their")+" booked start on the nodes")
@@ -244,8 +244,7 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	if more := len(closed) - 1; more > 0 {
 		list = fmt.Sprintf("%s and %d more", closed[0].Name, more)
 	}
-	last := closed[len(closed)-1]
-	evidence, fix := g.describeStayUntil(last)
+	evidence, fix := g.describeStayUntil(closed[len(closed)-1])
 	if v.Code != gang.InWindow {
 		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
 	}
@@ -263,6 +262,10 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 		fix = "If the job ends before the window, declare its runtime in muster.sh/runtime. Otherwise it starts after the window."
 	}
 	switch {
+	case g.phase == Waiting && s.ExceedsGap(w):
+		gap := gang.Duration(max(w.Period-w.End.Sub(w.Start), 0))
+		return []string{"The window recurs after " + gap + ", which is too short for the job."},
+			"Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
 	case g.phase != Waiting || w.State != window.Upcoming:
 		return nil, ""
 	case g.decl.RunsForever:
@@ -275,7 +278,10 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 
 // startAfterWindows describes the start of a gang that waits for windows to end. The gang has no booking until then.
 func startAfterWindows(m *Machine, g *group) *Start {
-	if closed := closedWindows(m, g); len(closed) == 1 && !closed[0].End.IsZero() {
+	switch closed := closedWindows(m, g); {
+	case slices.ContainsFunc(closed, g.stay().ExceedsGap):
+		return &Start{Unknown: "it does not fit between two occurrences of a window"}
+	case len(closed) == 1 && !closed[0].End.IsZero():
 		return &Start{Unknown: "it cannot start before " + window.FormatTime(closed[0].End) + ", and later jobs can go first until then"}
 	}
 	return &Start{Unknown: "it waits for the end of a maintenance window or a reservation"}

@@ -23,8 +23,7 @@ func setWindows(m *Machine, all []window.Window) {
 	nodes := m.book.Empty().Rows
 	m.windows = window.NewCalendar(all, nodes)
 	for i := range nodes {
-		name := nodes[i].Node.Name
-		m.book.SetWithdrawn(name, m.windows.IsInMaintenance(name))
+		publishWindows(m, nodes[i].Node.Name)
 	}
 	m.book.NoteNodeRules()
 	for _, id := range ordered.Keys(m.groups) {
@@ -33,12 +32,18 @@ func setWindows(m *Machine, all []window.Window) {
 	m.nothingToOffer = false
 }
 
+// publishWindows applies the active windows of a node to the fair shares, and to the pods outside gangs.
+func publishWindows(m *Machine, node string) {
+	m.book.SetWithdrawn(node, m.windows.IsInMaintenance(node))
+	m.changedNodes[node] = true
+}
+
 // noteWindowsOf applies the windows to a new or changed node.
 func noteWindowsOf(m *Machine, n *cluster.Node) {
 	if !m.windows.SetNode(n) {
 		return
 	}
-	m.book.SetWithdrawn(n.Name, m.windows.IsInMaintenance(n.Name))
+	publishWindows(m, n.Name)
 	for id := range m.book.GangsOn([]string{n.Name}) {
 		if g := m.groups[id]; g != nil {
 			m.touch(g)

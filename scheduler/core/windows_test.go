@@ -210,7 +210,7 @@ func TestAWindowReportsTheBookingsThatItEndsAndNoticesThatOutlastIt(t *testing.T
 	c := newWindowSite(t, 1)
 	c.submit(onePod("running", "saves", 8, 10*time.Minute))
 	c.submit(onePod("booked", "team", 8, 2*time.Hour))
-	for in, want := range map[time.Duration]string{0: "ends before its nodes are free", time.Hour: "1 waiting job loses", 3 * time.Hour: "[]"} {
+	for in, want := range map[time.Duration]string{0: "before its nodes are free", time.Hour: "1 waiting job loses", 3 * time.Hour: "[]"} {
 		r := core.CheckWindow(c.Machine, window.Window{State: window.Upcoming, Start: c.Now.Add(in), End: c.Now.Add(in + time.Minute)})
 		if got := fmt.Sprint(r.Conflicts); !strings.Contains(got, want) {
 			t.Errorf("in %s: got %s, want %q", in, got, want)
@@ -247,4 +247,29 @@ func TestGuaranteeOfAStartWithARecurringWindow(t *testing.T) {
 			submitSmall()
 		}
 	})
+}
+
+func TestARecurringWindowConflictsWithLaterWindowsAndWithLongJobs(t *testing.T) {
+	const day = 24 * time.Hour
+	c := newWindowSite(t, 1)
+	start := c.Now.Truncate(day).Add(9 * time.Hour) // a Tuesday
+	c.SetWindows(window.Window{Name: "course", Start: start, End: start.Add(time.Hour), Schedule: "TZ=UTC 0 9 * * TUE,WED", Period: day})
+	for days, want := range map[time.Duration]int{0: 1, 2: 0, 15: 1, 16: 0} {
+		at := start.Add(days*day + time.Minute)
+		if r := core.CheckWindow(c.Machine, window.Window{State: window.Upcoming, Start: at, End: at.Add(time.Hour)}); len(r.Conflicts) != want {
+			t.Errorf("after %d days: got %q", days, r.Conflicts)
+		}
+	}
+	c.wantMessage(c.submit(onePod("long", "team", 1, 2*day)), "The window recurs after 23h, which is too short for the job.")
+}
+
+func TestAJobWithoutARuntimeAvoidsTheNodesOfADistantWindow(t *testing.T) {
+	for _, node := range []string{"n0", "n1"} {
+		c := newWindowSite(t, 2)
+		c.addWindow(48*time.Hour, time.Hour, nil, node)
+		c.submit(onePod("job", "team", 1, 0))
+		if c.want(1); c.Bound["job-001"] == node {
+			t.Errorf("the job runs on %s", node)
+		}
+	}
 }

@@ -8,6 +8,7 @@ import (
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/window"
 )
 
 // Windows lists all windows, and the booked gangs that have a start time.
@@ -104,7 +105,7 @@ func (a *API) CheckWindow(r *http.Request, name string, spec *v1alpha1.NodeWindo
 func windowOf(r *core.WindowRecord, sees func(namespace string) bool) *v1.Window {
 	w := &v1.Window{
 		Name: r.Name, State: string(r.State), Start: r.Start, End: r.End, Queues: r.Queues, Nodes: len(r.Selected), NodeNames: r.Selected,
-		Occupied: len(r.Occupants), EmptyAt: r.EmptyAt, Conflicts: r.Conflicts,
+		Occupied: len(r.Occupants), EmptyAt: r.EmptyAt, Conflicts: r.Conflicts, Schedule: r.Schedule,
 	}
 	for i := range r.Occupants {
 		o := &r.Occupants[i]
@@ -115,9 +116,12 @@ func windowOf(r *core.WindowRecord, sees func(namespace string) bool) *v1.Window
 			continue
 		}
 		w.Workloads = append(w.Workloads, v1.Occupant{
-			Namespace: o.Owner.Namespace, Kind: o.Owner.Kind, Name: o.Owner.Name, Queue: o.Queue, Pod: o.Pod,
+			Namespace: o.Owner.Namespace, Kind: o.Owner.Kind, Name: o.Owner.Name, Queue: o.Queue, Pods: o.Pods,
 			Fate: string(o.Fate), DueAt: o.DueAt, GoneAt: o.GoneAt,
 		})
+		if o.Fate == core.IsEvicted || o.Fate == core.Shrinks {
+			w.Workloads[len(w.Workloads)-1].EvictedAt = o.GoneAt.Add(-window.Grace)
+		}
 	}
 	return w
 }

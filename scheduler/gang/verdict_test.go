@@ -62,7 +62,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 		"running": {Code: gang.Running},
 		"running with fewer pods than its minimum. 2 are missing. The missing pods get the next capacity that suits them. All its pods are evicted at 12:00 UTC unless it regains its minimum: see muster.sh/below-minimum.": {
 			Code: gang.Short, Words: gang.Lost(2, noon, gang.Veto{})},
-		"stopping: it lost pods of its minimum. 1 pod is still terminating. The job then returns to its queue.": {
+		"stopping: it lost pods of its minimum. 1 pod is still terminating. The job then returns to its queue, unless it fails.": {
 			Code: gang.Leaving, Words: gang.Stopping("it lost pods of its minimum", 1)},
 		"can't stop: pod a-0 can't be evicted. Its budget allows none. It is to stop: preempted by a. Relax the disruption budget, or delete the pod.": {
 			Code: gang.Kept, Words: gang.CantStop("preempted by a", "a-0", "its budget allows none", time.Time{})},

@@ -41,7 +41,7 @@ func NewContention(board Board) *Contention {
 }
 
 func (c *Contention) promised(node string) promise {
-	return promise{c.board.Held(node), c.board.Zones(node), c.board.IsHeldBack(node)}
+	return promise{c.board.Held(node), c.board.Zones(node), c.board.IsHeldBack(node) || c.board.WindowOn(node) != ""}
 }
 
 // Refused records that a pod was rejected on a node because of the node's reserved capacity or NUMA zones.
@@ -49,7 +49,7 @@ func (c *Contention) Refused(node string, held []core.Held, zones *core.Zones) {
 	c.note(node, promise{held, zones, false})
 }
 
-// Awaited records that a pod was rejected because the node must first be offered to gangs that have lost pods.
+// Awaited records that a pod was rejected because the node has a window, or must first be offered to gangs that have lost pods.
 func (c *Contention) Awaited(node string) {
 	was := c.promised(node)
 	was.awaited = true

@@ -34,6 +34,12 @@ func (p *Plugin) Filter(_ context.Context, state fwk.CycleState, pod *v1.Pod, in
 		p.Contention.Awaited(name)
 		return fwk.NewStatus(fwk.Unschedulable, "the node is new, and gangs that have lost members go first")
 	}
+	if c.place == nil && !runsOnCordonedNodes(pod) {
+		if window := p.Board.WindowOn(name); window != "" {
+			p.Contention.Awaited(name)
+			return fwk.NewStatus(fwk.UnschedulableAndUnresolvable, "the node is reserved by the window "+window)
+		}
+	}
 	held, zones := p.Board.Held(name), p.Board.Zones(name)
 	if reason := p.unaligned(c, idOf(pod), name, zones); reason != "" {
 		if c.place == nil {
@@ -52,6 +58,11 @@ func (p *Plugin) Filter(_ context.Context, state fwk.CycleState, pod *v1.Pod, in
 		p.Contention.Refused(name, held, zones)
 	}
 	return fwk.NewStatus(fwk.Unschedulable, "too little "+lacking+" beside the capacity that is reserved for gangs")
+}
+
+// runsOnCordonedNodes reports whether a pod explicitly tolerates a cordon, as the pods of DaemonSets do.
+func runsOnCordonedNodes(pod *v1.Pod) bool {
+	return slices.ContainsFunc(pod.Spec.Tolerations, func(t v1.Toleration) bool { return t.Key == v1.TaintNodeUnschedulable })
 }
 
 // takesPods reports whether a node is schedulable and ready. Some pods also run on cordoned or unready nodes, and a

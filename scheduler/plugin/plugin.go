@@ -32,6 +32,8 @@ type Board interface {
 	Zones(node string) *core.Zones
 	// IsHeldBack reports whether a node must first be offered to gangs that have lost members.
 	IsHeldBack(node string) bool
+	// WindowOn returns the name of a window that is active on a node, or "".
+	WindowOn(node string) string
 }
 
 // Options holds the plugin's dependencies.

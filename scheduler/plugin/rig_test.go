@@ -41,6 +41,8 @@ func newBoard() *board {
 
 func (b *board) Zones(node string) *core.Zones { return b.zones[node] }
 
+func (b *board) WindowOn(string) string { return "" }
+
 func (b *board) IsHeldBack(node string) bool { return node == b.awaited }
 
 func (b *board) Held(node string) []core.Held { return b.held[node] }

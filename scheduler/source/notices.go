@@ -12,7 +12,6 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
-	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -81,8 +80,7 @@ func globalObject(u *unstructured.Unstructured) gang.Object {
 // queueNotes returns warnings about Queue settings that do not work as their author probably expects. The queue is used
 // anyway, so that a typo does not stop running workloads. If namespaces are bound to queues, an empty namespace list is
 // intentional and means that no namespace may use the queue.
-func queueNotes(annotations map[string]string, bound bool) []string {
-	notes := bookkeeping.UnknownAnnotations(annotations)
+func queueNotes(annotations map[string]string, bound bool) (notes []string) {
 	list, set := annotations[v1alpha1.QueueNamespacesAnnotation]
 	for _, name := range namesIn(list) {
 		if len(validation.IsDNS1123Label(name)) > 0 {

@@ -24,7 +24,7 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 			n, err := strconv.ParseInt(text, 10, 32)
 			return setIfPositive(&s.MaxRunning, n, err)
 		}},
-		{v1alpha1.QueueMaxPerUserAnnotation, "use resources without a flavor, each once, such as memory=64Gi, nvidia.com/gpu=8",
+		{v1alpha1.QueueMaxPerUserAnnotation, "use full resource names and units, without flavors, as in memory=64Gi, nvidia.com/gpu=8",
 			func(string) error { return readMaxPerUser(annotations, s) }},
 		{v1alpha1.QueueUserTurnsAnnotation, "use true or false", func(text string) error {
 			on, err := strconv.ParseBool(text)

@@ -16,6 +16,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
@@ -29,7 +30,7 @@ var queues = customAPI{
 	set: func(c *collector, u *unstructured.Unstructured) {
 		spec, groups := queueSpec(u)
 		invalid := readPolicies(u.GetAnnotations(), &spec)
-		spec.Warnings = slices.Concat(invalid, c.userNotes(&spec))
+		spec.Warnings = slices.Concat(invalid, c.userNotes(&spec), bookkeeping.UnknownAnnotations(u.GetAnnotations()))
 		c.setNodeGroups(spec.Name, groups)
 		if concernsUsers(&spec) {
 			c.needSubmitters()

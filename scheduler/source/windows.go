@@ -146,6 +146,9 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 		if invalid != nil {
 			return fmt.Errorf("the %s %.64q %s", strings.TrimPrefix(invalid.Field, "spec."), invalid.BadValue, invalid.Detail)
 		}
+		if w.Schedule = strings.TrimSpace(spec.Schedule); !timetable.HasZone(w.Schedule) {
+			w.Schedule = "TZ=" + cmp.Or(spec.TimeZone, "UTC") + " " + w.Schedule
+		}
 		from := now.Add(-length)
 		if from.Before(o.CreationTimestamp.Time) { // An occurrence that began before the creation would evict jobs at once.
 			from = o.CreationTimestamp.Time

@@ -94,13 +94,14 @@ func (c *Calendar) Reopens(s *Stay, t time.Time) (first time.Time) {
 }
 
 // Avoided returns a test for the nodes that a gang should use only if it fits nowhere else, or nil if there are none. A gang prefers
-// the nodes that are reserved for it now, and otherwise avoids those that it would have to leave.
+// the nodes that are reserved for it now, and otherwise avoids those that it might have to leave.
 func (c *Calendar) Avoided(s *Stay, now time.Time) func(node string) bool {
 	if own := c.Nodes(func(w *Window) bool { return w.State == Active && s.Owns(w) }); own != nil {
 		return func(node string) bool { return !own(node) }
 	}
 	return c.Nodes(func(w *Window) bool {
-		return s.Notice > 0 && !now.Before(s.OutlastsFrom(w)) && now.Before(s.ClosesAt(w)) && !s.Owns(w)
+		mayOutlast := s.Runtime == 0 && s.End.IsZero() || !now.Before(s.OutlastsFrom(w))
+		return mayOutlast && now.Before(s.ClosesAt(w)) && !s.Owns(w)
 	})
 }
 

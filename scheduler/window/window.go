@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"muster.sh/muster/internal/job/timetable"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -36,6 +37,8 @@ type Window struct {
 	Start time.Time          `json:"start,omitzero"`
 	// End is zero if the window lasts until it is deleted.
 	End time.Time `json:"end,omitzero"`
+	// Schedule is the cron expression of a recurring window, with its time zone.
+	Schedule string `json:"schedule,omitempty"`
 	// Period is the time from Start to the start of the next occurrence, or zero. Later occurrences are assumed to keep that distance.
 	Period time.Duration `json:"period,omitempty"`
 	// Queues lists the queues that may use the nodes, with their descendants.
@@ -78,9 +81,21 @@ func (w *Window) Selects(node string, labels map[string]string) bool {
 	return !slices.ContainsFunc(w.Nodes, func(r gang.Requirement) bool { return !r.Meets(node, labels) })
 }
 
-// Overlaps reports whether two windows have a moment in common.
+// Overlaps reports whether two windows have a moment in common. Of two recurring windows, only the given occurrences are compared.
 func (w *Window) Overlaps(other *Window) bool {
-	return (w.End.IsZero() || other.Start.Before(w.End)) && (other.End.IsZero() || w.Start.Before(other.End))
+	if other.Schedule != "" && w.Schedule == "" {
+		w, other = other, w
+	}
+	start, end := w.Start, w.End
+	if w.Schedule != "" && other.Schedule == "" && !other.Start.Before(end) {
+		times, invalid := timetable.Parse(w.Schedule, "UTC", w.Start)
+		if invalid != nil {
+			return false
+		}
+		start = times.Next(other.Start.Add(-w.End.Sub(w.Start)))
+		end = start.Add(w.End.Sub(w.Start))
+	}
+	return (end.IsZero() || other.Start.Before(end)) && (other.End.IsZero() || start.Before(other.End))
 }
 
 // String names the window with its times.
@@ -154,8 +169,12 @@ const reopenDelay = 5 * time.Second
 
 // awaitsGap reports whether the gang has waited since the previous occurrence of a window, and fits between two occurrences.
 func (s *Stay) awaitsGap(w *Window) bool {
-	return w.Period > 0 && !s.Since.IsZero() && s.Since.Before(w.End.Add(-w.Period)) && !s.Owns(w) &&
-		s.ClosesAt(w).Add(w.Period).After(w.End.Add(reopenDelay))
+	return w.Period > 0 && !s.Since.IsZero() && s.Since.Before(w.End.Add(-w.Period)) && !s.Owns(w) && !s.ExceedsGap(w)
+}
+
+// ExceedsGap reports whether the gang is too long for the time between an occurrence of a recurring window and the next.
+func (s *Stay) ExceedsGap(w *Window) bool {
+	return w.Period > 0 && !s.ClosesAt(w).Add(w.Period).After(w.End.Add(reopenDelay))
 }
 
 // reopensAfter returns the first time after t at which an occurrence of a recurring window is over.

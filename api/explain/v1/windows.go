@@ -20,6 +20,8 @@ type Window struct {
 	Start time.Time `json:"start,omitzero"`
 	// End is the time at which the occurrence ends. It is omitted if the window lasts until it is deleted.
 	End time.Time `json:"end,omitzero"`
+	// Schedule is the cron expression of a recurring window, with its time zone.
+	Schedule string `json:"schedule,omitempty"`
 	// Queues lists the queues that may use the nodes. It is empty for maintenance.
 	Queues []string `json:"queues,omitempty"`
 	// Nodes is the number of nodes.
@@ -48,12 +50,14 @@ type Occupant struct {
 	Name string `json:"name"`
 	// Queue is the queue that the gang is charged to.
 	Queue string `json:"queue"`
-	// Pod is the name of one of the gang's pods, if it has any.
-	Pod string `json:"pod,omitempty"`
+	// Pods lists the gang's pods on the nodes.
+	Pods []string `json:"pods,omitempty"`
 	// Fate is Ends, Shrinks, Evicted or Stays.
 	Fate string `json:"fate"`
 	// DueAt is the time by which the gang must end, so that the window does not affect it.
 	DueAt time.Time `json:"dueAt"`
+	// EvictedAt is the time of the eviction, for the fates Shrinks and Evicted.
+	EvictedAt time.Time `json:"evictedAt,omitzero"`
 	// GoneAt is the time by which the gang will be gone, if that is known.
 	GoneAt time.Time `json:"goneAt,omitzero"`
 }

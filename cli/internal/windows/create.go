@@ -171,9 +171,9 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	if err != nil {
 		return err
 	}
-	lines := func() []string { return describe(output.TerminalOf(cmd.OutOrStdout()), w, outcomes) }
+	terminal := output.TerminalOf(cmd.OutOrStdout())
 	if len(outcomes) > 0 && outcomes[0].fails() && !r.mayFailJobs && !r.dryRun {
-		return cmp.Or(show(cmd, lines()),
+		return cmp.Or(show(cmd, terminal.Lines(tableOfOutcomes(outcomes))),
 			errors.New("the window is not created, because jobs would fail. Wait until they have ended, or add --force"))
 	}
 	options, done := []client.CreateOption{client.DryRunAll}, "would be created"
@@ -186,13 +186,16 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 		return withoutCRD(err)
 	}
 	w.Name = o.Name
-	if err := show(cmd, append([]string{"window/" + o.Name + " " + done}, lines()...)); err != nil {
+	if err := show(cmd, append([]string{"window/" + o.Name + " " + done}, describe(terminal, w, outcomes)...)); err != nil {
 		return err
 	}
 	if !r.wait {
 		return nil
 	}
-	return awaitEmpty(ctx, cmd, o.Name, w.Start.Truncate(time.Second), scheduler.Window)
+	if w, err = awaitEmpty(ctx, cmd, o.Name, w.Start.Truncate(time.Second), scheduler.Window); err != nil {
+		return err
+	}
+	return show(cmd, []string{"The nodes are free" + caveatOf(outcomesOf(ctx, conn, w)) + "."})
 }
 
 // createOrReplace creates a window. It takes over the name of a window that has ended.
@@ -239,41 +242,40 @@ func (r *creation) plan(
 // awaitEmpty waits until a window is active and no workload of another queue is on its nodes.
 func awaitEmpty(
 	ctx context.Context, cmd *cobra.Command, name string, start time.Time, get func(context.Context, string) (*explainv1.Window, error),
-) error {
+) (*explainv1.Window, error) {
 	const interval, patience = time.Second, time.Minute
 	shown, answered := "", time.Now()
 	for pause.For(ctx, interval) == nil {
 		w, err := get(ctx, name)
 		if problem := (&explainv1.Problem{}); shown != "" && errors.As(err, &problem) && problem.Status == http.StatusNotFound {
-			return fmt.Errorf("window %s was deleted, and its nodes did not become free", name)
+			return nil, fmt.Errorf("window %s was deleted, and its nodes did not become free", name)
 		} else if err != nil && time.Since(answered) > patience { // The scheduler may restart, or not have the window yet.
-			return fmt.Errorf("stopped waiting: %w", err)
+			return nil, fmt.Errorf("stopped waiting: %w", err)
 		} else if err != nil {
 			continue
 		}
 		switch answered = time.Now(); {
 		case w.State == "Active" && w.Occupied == 0:
-			return show(cmd, []string{"The nodes are free."})
+			return w, nil
+		case w.State == "Active" && w.Occupied == w.Staying:
+			return nil, fmt.Errorf(`only workloads that you must stop or move are left; see "muster window show %s"`, name)
 		case w.State == "Ended" && w.Start.Before(start): // The scheduler still has the window that this one replaces.
 			continue
 		case w.State != "Active" && w.State != "Upcoming":
-			return fmt.Errorf("window %s is %s, and its nodes did not become free", name, strings.ToLower(w.State))
+			return nil, fmt.Errorf("window %s is %s, and its nodes did not become free", name, strings.ToLower(w.State))
 		}
 		if text := progressOf(w); text != shown {
 			shown = text
 			fmt.Fprintln(cmd.ErrOrStderr(), text)
 		}
 	}
-	return fmt.Errorf(`stopped waiting; the window remains until you run "muster window delete %s"`, name)
+	return nil, fmt.Errorf(`stopped waiting; the window remains until you run "muster window delete %s"`, name)
 }
 
 func progressOf(w *explainv1.Window) string {
-	text := "Waiting for the start at " + formatTime(w.Start) + "; the nodes have " + output.Count(w.Occupied, "workload")
+	text := "Waiting for the start at " + formatTime(w.Start) + "; " + output.Count(w.Occupied-w.Staying, "workload") + " will leave"
 	if w.State == "Active" {
-		text = "Waiting for " + output.Count(w.Occupied, "workload") + " to leave"
-	}
-	if w.Staying > 0 {
-		text += fmt.Sprintf(", of which you must stop or move %d", w.Staying)
+		text = "Waiting for " + output.Count(w.Occupied-w.Staying, "workload") + " to leave"
 	}
 	return text + "."
 }

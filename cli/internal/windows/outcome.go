@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -38,9 +39,14 @@ func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) []out
 	for i := range all {
 		o := &all[i]
 		o.Occupant, o.name = w.Workloads[i], strings.ToLower(w.Workloads[i].Kind)+"/"+w.Workloads[i].Name
-		if pod := index.pod(ctx, o.Namespace, o.Pod); pod != nil {
+		if pod := index.pod(ctx, o.Namespace, cmp.Or(o.Pods...)); pod != nil {
 			o.complete(pod, index.jobOf(ctx, pod))
 		}
+	}
+	for _, pod := range podsOutsideQueues(ctx, c, w) {
+		o := outcome{Occupant: explainv1.Occupant{Namespace: pod.Namespace, Kind: "Pod", Fate: fateOutside}, name: "pod/" + pod.Name}
+		o.complete(pod, index.jobOf(ctx, pod))
+		all = append(all, o)
 	}
 	slices.SortStableFunc(all, func(a, b outcome) int { return cmp.Compare(a.rank(), b.rank()) })
 	seen := map[[2]string]bool{}
@@ -49,6 +55,33 @@ func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) []out
 		defer func() { seen[key] = true }()
 		return seen[key]
 	})
+}
+
+// fateOutside is the fate of a pod that belongs to no queue.
+const fateOutside = "Outside"
+
+// podsOutsideQueues returns the other pods that "kubectl drain" would evict from the nodes of a maintenance window.
+func podsOutsideQueues(ctx context.Context, c client.Reader, w *explainv1.Window) (found []*corev1.Pod) {
+	var list corev1.PodList
+	if len(w.Queues) > 0 || w.Nodes == 0 || c.List(ctx, &list) != nil {
+		return nil
+	}
+	nodes, known := sets.New(w.NodeNames...), sets.New[client.ObjectKey]()
+	for i := range w.Workloads {
+		for _, name := range w.Workloads[i].Pods {
+			known.Insert(client.ObjectKey{Namespace: w.Workloads[i].Namespace, Name: name})
+		}
+	}
+	for i := range list.Items {
+		pod := &list.Items[i]
+		owner := cmp.Or(metav1.GetControllerOf(pod), &metav1.OwnerReference{})
+		runs := pod.DeletionTimestamp == nil && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed
+		belongsToNode := owner.Kind == "DaemonSet" || owner.Kind == "Node"
+		if runs && !belongsToNode && nodes.Has(pod.Spec.NodeName) && !known.Has(client.ObjectKeyFromObject(pod)) {
+			found = append(found, pod)
+		}
+	}
+	return found
 }
 
 func (o *outcome) complete(pod *corev1.Pod, job *jobview.Job) {
@@ -69,24 +102,31 @@ func (o *outcome) complete(pod *corev1.Pod, job *jobview.Job) {
 
 func (o *outcome) fails() bool { return o.Fate == explainv1.FateEvicted && o.failure != "" }
 
+var ranks = []string{explainv1.FateStays, fateOutside, explainv1.FateEvicted, explainv1.FateShrinks, explainv1.FateEnds}
+
 func (o *outcome) rank() int {
 	if o.fails() {
 		return -1
 	}
-	return slices.Index([]string{explainv1.FateStays, explainv1.FateEvicted, explainv1.FateShrinks, explainv1.FateEnds}, o.Fate)
+	return slices.Index(ranks, o.Fate)
 }
 
 func (o *outcome) String() string {
 	at := formatTime(o.GoneAt)
+	if o.Fate == explainv1.FateEvicted || o.Fate == explainv1.FateShrinks {
+		at = formatTime(o.EvictedAt)
+	}
 	switch {
+	case o.Fate == fateOutside:
+		return "stays, because it has no queue: use kubectl drain"
 	case o.fails():
-		return "is evicted by " + at + ", and fails: " + o.failure
+		return "is evicted at " + at + ", and fails: " + o.failure
 	case o.Fate == explainv1.FateEvicted && o.mayFail:
-		return "is evicted by " + at + ", and can fail, depending on its restart policy"
+		return "is evicted at " + at + ", and can fail, depending on its restart policy"
 	case o.Fate == explainv1.FateEvicted:
-		return "is evicted by " + at + ", and waits again"
+		return "is evicted at " + at + ", and waits again"
 	case o.Fate == explainv1.FateShrinks:
-		return "loses its pods on the nodes by " + at + ", and continues"
+		return "loses its pods on the nodes at " + at + ", and continues"
 	case o.Fate == explainv1.FateEnds:
 		return "ends by " + at
 	case o.GoneAt.IsZero():
@@ -98,7 +138,7 @@ func (o *outcome) String() string {
 // delayForLimits returns how much later a window must begin, so that the workloads with a time limit end before they are due to leave.
 func delayForLimits(all []outcome) (delay time.Duration) {
 	for i := range all {
-		if o := &all[i]; o.Fate != explainv1.FateEnds && !o.endsBy.IsZero() {
+		if o := &all[i]; o.Fate != explainv1.FateEnds && o.Fate != fateOutside && !o.endsBy.IsZero() {
 			const margin = 10 * time.Second // The controller needs time to end the job.
 			delay = max(delay, o.endsBy.Sub(o.DueAt).Truncate(time.Second)+margin)
 		}
@@ -109,7 +149,7 @@ func delayForLimits(all []outcome) (delay time.Duration) {
 func tableOfOutcomes(all []outcome) *output.Table {
 	t := &output.Table{Headings: []string{"NAMESPACE", "WORKLOAD", "QUEUE", "OUTCOME"}}
 	for i := range min(len(all), maxShown) {
-		t.Rows = append(t.Rows, output.Row{Cells: []string{all[i].Namespace, all[i].name, all[i].Queue, all[i].String()}})
+		t.Rows = append(t.Rows, output.Row{Cells: []string{all[i].Namespace, all[i].name, output.OrDash(all[i].Queue), all[i].String()}})
 	}
 	return t
 }
@@ -158,4 +198,12 @@ func (w *workloads) jobsOf(ctx context.Context, k *jobview.Kind, namespace strin
 		}
 	}
 	return w.jobs[key]
+}
+
+// caveatOf returns the words that limit a statement that the nodes are free, or "".
+func caveatOf(all []outcome) string {
+	if slices.ContainsFunc(all, func(o outcome) bool { return o.Fate == fateOutside }) {
+		return ", except for the workloads without a queue"
+	}
+	return ""
 }

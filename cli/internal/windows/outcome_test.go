@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/yaml"
@@ -35,14 +37,14 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 	)
 	due := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 	for _, test := range []struct{ workload, pod, want string }{
-		{fmt.Sprintf(job, "backoffLimit: 6"), ofJob, "job/w is evicted by 2030-01-01 12:01 UTC, and fails: its evicted pods"},
+		{fmt.Sprintf(job, "backoffLimit: 6"), ofJob, "job/w is evicted at 2030-01-01 12:01 UTC, and fails: its evicted pods"},
 		{fmt.Sprintf(job, "backoffLimit: 8"), ofJob, "and waits again 0s"},
 		{fmt.Sprintf(job, ignores), ofJob, "and waits again 0s"},
 		{fmt.Sprintf(job, "activeDeadlineSeconds: 1800"), ofJob, "job/w ends by 2030-01-01 11:30 UTC 0s"},
 		{fmt.Sprintf(job, "activeDeadlineSeconds: 7200, "+ignores), ofJob, "and waits again 1h0m10s"},
-		{fmt.Sprintf(spark, ""), ofSpark, "spark/w is evicted by 2030-01-01 12:01 UTC, and fails: it has no restartPolicy"},
+		{fmt.Sprintf(spark, ""), ofSpark, "spark/w is evicted at 2030-01-01 12:01 UTC, and fails: it has no restartPolicy"},
 		{fmt.Sprintf(spark, "restartPolicy: {type: OnFailure}"), ofSpark, "and waits again"},
-		{"", "labels: {}", "pod/p is evicted by 2030-01-01 12:01 UTC, and fails: no controller"},
+		{"", "labels: {}", "pod/p is evicted at 2030-01-01 12:01 UTC, and fails: no controller"},
 		{"", ofWeb, "deployment/web is evicted"},
 	} {
 		cluster := newCluster(t)
@@ -55,7 +57,8 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 				cluster.WithObjects(o)
 			}
 		}
-		o := explainv1.Occupant{Namespace: "team", Kind: "Pod", Name: "p", Pod: "p", Fate: "Evicted", DueAt: due, GoneAt: due.Add(time.Minute)}
+		o := explainv1.Occupant{Namespace: "team", Kind: "Pod", Name: "p", Pods: []string{"p"}, Fate: "Evicted", DueAt: due}
+		o.EvictedAt = due.Add(time.Minute)
 		all := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{Workloads: []explainv1.Occupant{o, o}})
 		if got := fmt.Sprint(all[0].name, " ", &all[0], " ", delayForLimits(all)); len(all) != 1 || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %d rows and %q, want %q", test.workload, len(all), got, test.want)
@@ -71,5 +74,20 @@ func TestOnlyAnEndedWindowIsReplaced(t *testing.T) {
 		if err := createOrReplace(t.Context(), cluster, next); (err == nil) != isReplaced {
 			t.Errorf("state %q: got %v", state, err)
 		}
+	}
+}
+
+func TestPodsWithoutAQueueAreListed(t *testing.T) {
+	cluster := newCluster(t)
+	for name, owner := range map[string]string{"member": "Job", "web": "StatefulSet", "agent": "DaemonSet"} {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: name}, Spec: corev1.PodSpec{NodeName: "n"}}
+		pod.OwnerReferences = []metav1.OwnerReference{{Kind: owner, Name: name, Controller: new(true)}}
+		cluster.WithObjects(pod)
+	}
+	member := explainv1.Occupant{Namespace: "team", Kind: "Job", Name: "member", Pods: []string{"member"}, Fate: "Ends"}
+	w := &explainv1.Window{Nodes: 1, NodeNames: []string{"n"}, Workloads: []explainv1.Occupant{member}}
+	all := outcomesOf(t.Context(), cluster.Build(), w)
+	if len(all) != 2 || all[0].name != "statefulset/web" || caveatOf(all) == "" {
+		t.Errorf("got %+v", all)
 	}
 }

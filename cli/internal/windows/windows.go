@@ -55,7 +55,7 @@ func newListCommand(c *apiclient.Caller) *cobra.Command {
 }
 
 func tableOf(all []explainv1.Window) *output.Table {
-	t := &output.Table{Headings: []string{"NAME", "STATE", "START", "END", "NODES", "FOR", "CONFLICTS"}}
+	t := &output.Table{Headings: []string{"NAME", "STATE", "START", "END", "REPEATS", "NODES", "FOR", "CONFLICTS"}}
 	for i := range all {
 		w := &all[i]
 		conflicts := w.Conflicts
@@ -63,7 +63,7 @@ func tableOf(all []explainv1.Window) *output.Table {
 			conflicts = append(conflicts, output.Count(w.Staying, "workload")+" will not leave in time")
 		}
 		t.Rows = append(t.Rows, output.Row{Cells: []string{
-			w.Name, w.State, formatTime(w.Start), formatTime(w.End), strconv.Itoa(w.Nodes), purposeOf(w),
+			w.Name, w.State, formatTime(w.Start), formatTime(w.End), output.OrDash(w.Schedule), strconv.Itoa(w.Nodes), purposeOf(w),
 			output.OrDash(strings.Join(conflicts, "; ")),
 		}})
 	}
@@ -100,21 +100,27 @@ func newShowCommand(c *apiclient.Caller) *cobra.Command {
 
 func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete NAME", Short: "End a window, and withdraw its notices", Args: cobra.ExactArgs(1),
+		Use: "delete NAME...", Short: "End windows, and withdraw their notices", Args: cobra.MinimumNArgs(1),
 		Example: "  muster window delete drain-node-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := connectAsAdministrator(c)
 			if err != nil {
 				return err
 			}
-			o := &v1alpha1.NodeWindow{}
-			o.Name = nameOf(args[0])
-			if err := conn.Delete(cmd.Context(), o); apierrors.IsNotFound(err) {
-				return fmt.Errorf(`there is no window %s; see "muster window list"`, o.Name)
-			} else if err != nil {
-				return withoutCRD(err)
+			var failures []error
+			for _, argument := range args {
+				o := &v1alpha1.NodeWindow{}
+				o.Name = nameOf(argument)
+				switch err := conn.Delete(cmd.Context(), o); {
+				case apierrors.IsNotFound(err):
+					failures = append(failures, fmt.Errorf(`there is no window %s; see "muster window list"`, o.Name))
+				case err != nil:
+					return withoutCRD(err)
+				default:
+					failures = append(failures, show(cmd, []string{"window/" + o.Name + " deleted"}))
+				}
 			}
-			return show(cmd, []string{"window/" + o.Name + " deleted"})
+			return errors.Join(failures...)
 		},
 	}
 }
@@ -150,6 +156,7 @@ func describe(t output.Terminal, w *explainv1.Window, outcomes []outcome) []stri
 			end = "to " + formatTime(w.End)
 		}
 		d.Add("Time", formatTime(w.Start)+" "+end)
+		d.Add("Repeats", w.Schedule)
 		d.Add("For", purposeOf(w))
 	}
 	nodes := strings.Join(w.NodeNames[:min(len(w.NodeNames), maxShown)], ", ")
@@ -160,11 +167,11 @@ func describe(t output.Terminal, w *explainv1.Window, outcomes []outcome) []stri
 	switch {
 	case w.Nodes == 0:
 	case w.State == "Active" && w.Occupied == 0:
-		d.Add("Free", "now")
+		d.Add("Free", "now"+caveatOf(outcomes))
 	case w.EmptyAt.IsZero():
 		d.Add("Free", "only after you have stopped or moved the workloads that stay")
 	default:
-		d.Add("Free", "by "+formatTime(w.EmptyAt))
+		d.Add("Free", "by "+formatTime(w.EmptyAt)+caveatOf(outcomes))
 	}
 	for _, conflict := range w.Conflicts {
 		d.Add("Conflict", conflict)

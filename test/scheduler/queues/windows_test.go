@@ -73,9 +73,15 @@ func TestAWindowDrainsNodesAndEnds(t *testing.T) {
 	s.requireOutput("whatif 2 --gpus 2 --queue lab", "reserved by the window repair")
 	s.requireOutput("window create course "+node+" --start 1h --duration 1h --queue lab --dry-run", "window repair", "overlaps on 1 node")
 	s.requireOutput("kill narrow", "killed")
+	s.applyText(`{apiVersion: v1, kind: Pod, metadata: {name: outside, namespace: default}, spec: {schedulerName: muster,
+  nodeSelector: {kubernetes.io/hostname: ` + node + `}, containers: [{name: main, image: simulated}]}}`)
+	s.awaitEvent("outside", "FailedScheduling", "reserved by the window repair")
 	_, err := c.Dynamic.Resource(v1alpha1.NodeWindowResource).Patch(ctx, "repair", types.MergePatchType, []byte(`{"spec":{"duration":"1s"}}`), metav1.PatchOptions{})
 	s.must(err)
 	s.run("wide", 2)
+	s.await("the pod outside queues has a node", func(pods []*corev1.Pod) bool {
+		return slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return p.Name == "outside" && p.Spec.NodeName != "" })
+	})
 	s.requireOutput("window list", "Ended", "Invalid")
 }
 

@@ -3535,13 +3535,15 @@ export interface components {
         Occupant: {
             /** Format: date-time */
             dueAt: string;
+            /** Format: date-time */
+            evictedAt?: string;
             fate: string;
             /** Format: date-time */
             goneAt?: string;
             kind: string;
             name: string;
             namespace: string;
-            pod?: string;
+            pods?: string[] | null;
             queue: string;
         };
         PlacementForecast: {
@@ -4717,6 +4719,7 @@ export interface components {
             /** Format: int64 */
             occupied: number;
             queues?: string[] | null;
+            schedule?: string;
             /** Format: date-time */
             start?: string;
             state: string;

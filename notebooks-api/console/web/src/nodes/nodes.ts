@@ -78,7 +78,7 @@ function machineOf(node: Node): Machine {
   const rest = heldBy('', 'system and other pods', node.system ?? {}, key)
   if (rest.cpus > 0 || rest.gpus > 0 || rest.lentMilliCPUs > 0) held.push(rest)
   const [gpus, cpus] = [gpusOf(node.allocatable), amount(node.allocatable.cpu)]
-  const free = node.state === 'Ready' ? node.free : undefined
+  const free = node.state === 'Ready' && !node.window ? node.free : undefined
   return {
     name: node.name, state: node.state === 'Ready' && node.window ? 'InWindow' : node.state, model: node.gpu ?? '', held, node,
     gpus, freeGPUs: gpusOf(free), usedGPUs: gpus - gpusOf(node.free), unhealthyGPUs: (node.zones ?? []).reduce((sum, zone) => sum + gpusOf(zone.ill), 0),
