@@ -51,6 +51,8 @@ type releaser struct {
 	warned map[candidate]jobview.IdleGPUs
 	// idle lists a pod of each workload that could be suspended in the last round, and nextIdle in this round.
 	idle, nextIdle []string
+	// knowsIdle is false in the first round, which only fills nextIdle, so that a restart withdraws no deadline.
+	knowsIdle bool
 }
 
 // round warns and suspends workloads. It suspends at most one, because that may be enough for the waiting gangs.
@@ -81,6 +83,7 @@ func (r *releaser) round(ctx context.Context, isEnabled bool, now time.Time) err
 			err = errors.Join(err, fmt.Errorf("%s %s/%s: %w", c.kind, c.namespace, c.name, failure))
 		}
 	}
+	r.knowsIdle = true
 	return err
 }
 
@@ -101,7 +104,7 @@ func (r *releaser) review(ctx context.Context, c candidate, maySuspend bool, now
 		return false, nil
 	}
 	held, err := r.idleGPUsOf(ctx, &job, now)
-	if err != nil {
+	if err != nil || !r.knowsIdle {
 		return false, err
 	}
 	if held == nil {

@@ -133,7 +133,8 @@ func TestOnlyGPUsThatAreKnownToBeIdleAreReleased(t *testing.T) {
 	for _, minute := range []time.Duration{29, 31, 45, 47} {
 		now := start.Add(minute * time.Minute)
 		if minute == 47 { // The operators restart.
-			clear(r.warned)
+			r = &releaser{client: cluster, events: r.events, store: store, scheduler: answers, warned: map[candidate]jobview.IdleGPUs{}}
+			must(r.round(ctx, true, now))
 		}
 		must(r.round(ctx, true, now))
 		for name := range scenarios {
