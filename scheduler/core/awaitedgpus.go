@@ -41,13 +41,13 @@ func GPUsOf(m *Machine, id gang.ID, alsoIdle ...gang.ID) (held HeldGPUs) {
 	})
 	held.HasShares, held.Idle = charge.Get(resource.GPUMemory) > 0, m.queues.IdleGPUs(g.queueName())
 	leaving := terminatingGangs(m)
-	idle, tried := slices.Concat(leaving, alsoIdle, []gang.ID{id}), map[[2]any]bool{}
+	idle, tried := slices.Concat(leaving, alsoIdle, []gang.ID{id}), map[[3]string]bool{}
 	for _, waiter := range ordered.Keys(m.groups) {
 		other := m.groups[waiter]
 		if other == g || !awaitsGPUsOf(m, other, g, nodes) {
 			continue
 		}
-		kind := [2]any{other.kinds().request, other.user()}
+		kind := [3]string{other.queueName(), other.user(), other.need().sum().String()}
 		if tried[kind] {
 			continue
 		}

@@ -152,7 +152,8 @@ func MinimumRaised(missing int, last Veto) Words {
 func Stopping(why string, bound int) Words {
 	return Words{
 		Summary:  "stopping: " + why,
-		Evidence: []string{Plural(bound, "pod is still terminating.", "pods are still terminating.") + " The job then returns to its queue, unless it fails."},
+		Evidence: []string{Plural(bound, "pod is still terminating.", "pods are still terminating.") +
+			" The job then returns to its queue, unless it fails."},
 	}
 }
 

@@ -87,7 +87,8 @@ const clockCheck = time.Minute
 // SupposeWindow returns the first occurrence of a window that is created now. If the spec has no start and no schedule, the result
 // is in the form that core.CheckWindow takes.
 func SupposeWindow(name string, spec *v1alpha1.NodeWindowSpec, now time.Time) window.Window {
-	w := occurrenceOf(&v1alpha1.NodeWindow{ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(now)}, Spec: *spec}, now)
+	created := metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(now)}
+	w := occurrenceOf(&v1alpha1.NodeWindow{ObjectMeta: created, Spec: *spec}, now)
 	if w.Problem == "" && w.Start.IsZero() {
 		w.State = window.Upcoming
 	}
