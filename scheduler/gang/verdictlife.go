@@ -151,7 +151,7 @@ func MinimumRaised(missing int, last Veto) Words {
 // Stopping explains why a gang is being evicted, and how many of its pods remain.
 func Stopping(why string, bound int) Words {
 	return Words{
-		Summary:  "stopping: " + why,
+		Summary: "stopping: " + why,
 		Evidence: []string{Plural(bound, "pod is still terminating.", "pods are still terminating.") +
 			" The job then returns to its queue, unless it fails."},
 	}
