@@ -40,7 +40,13 @@ func (g *group) overCapWith(more resource.Vector) *queue.Refusal {
 // mayWaitUnderCaps reports whether a gang is within the limits on running gangs and per user, whenever it starts. Only then may it
 // get a hold or preempt.
 func (g *group) mayWaitUnderCaps() bool {
-	return g.phase != Waiting || !g.queues.HasCaps() || g.checkCaps(g.queues.Request(g.decl.ID)) == nil
+	switch {
+	case !g.queues.HasCaps():
+		return true
+	case g.phase == Waiting:
+		return g.checkCaps(g.queues.Request(g.decl.ID)) == nil
+	}
+	return !g.needsQuota || g.checkCaps(g.quotaFor(g.need())) == nil
 }
 
 // checkCaps returns the limit on running gangs or per user that a gang would exceed with additional resources, or nil.

@@ -260,3 +260,14 @@ func TestAQueueOverItsBudgetGoesLastAndKeepsItsJobs(t *testing.T) {
 	s.wantEvictions(0)
 	s.want(0, 1, 0)
 }
+
+func TestARaisedMinimumCountsTowardTheLimitOfItsUser(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(2, 32, 4)
+	c.queues(queue.Spec{Name: "team", Backfill: true, MaxPerUser: gpusOf(3)})
+	w := c.submit(workload{name: "ray", queue: "team", user: "ann", minimum: 3, replicas: 3, shape: withGPUs(1, 1)})
+	c.submit(workload{name: "elastic", queue: "team", user: "bob", minimum: 1, replicas: 2, shape: withGPUs(1, 1)})
+	c.raise(w, 1)
+	c.run(time.Minute)
+	c.want(3, 2)
+}

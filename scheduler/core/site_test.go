@@ -269,6 +269,9 @@ func (c *site) settle() {
 	for range 30 {
 		before := len(c.evictions) + c.notices
 		if c.run(20 * time.Minute); len(c.evictions)+c.notices == before {
+			if slices.ContainsFunc(c.Windows, func(w window.Window) bool { return c.Now.Sub(w.End).Abs() < time.Minute }) {
+				continue // Jobs are starting on the nodes that return.
+			}
 			return
 		} else if len(c.evictions) > 1000 {
 			break
