@@ -14,6 +14,7 @@ import (
 // Name an anonymous Body with the tag nameHint. Other anonymous structs are listed here by huma's default name.
 var schemaNames = map[string]string{
 	"v1.Alternative": "GangAlternative",
+	"v1.Booking":     "BookedStart",
 	"v1.Ended":       "EndedGang",
 	"v1.Extra":       "ElasticPods",
 	"v1.Forecast":    "RuntimeForecast",
@@ -21,11 +22,13 @@ var schemaNames = map[string]string{
 	"v1.Held":        "NodeAllocation",
 	"v1.Holder":      "GangAllocation",
 	"v1.Object":      "ObjectReference",
+	"v1.Occupant":    "WindowOccupant",
 	"v1.Placing":     "PodPlacement",
 	"v1.RuledOut":    "ExcludedNodes",
 	"v1.Slot":        "GangSlot",
 	"v1.Start":       "StartPlan",
 	"v1.Step":        "StartPlanStep",
+	"v1.Window":      "WindowOccurrence",
 	"v1.Zone":        "NUMAZone",
 
 	"auth.Me": "CurrentUser",

@@ -2337,7 +2337,7 @@ export interface components {
              */
             maxSize: number;
         };
-        Booking: {
+        BookedStart: {
             /** Format: date-time */
             end?: string;
             kind?: string;
@@ -3532,20 +3532,6 @@ export interface components {
             kind: string;
             name: string;
         };
-        Occupant: {
-            /** Format: date-time */
-            dueAt: string;
-            /** Format: date-time */
-            evictedAt?: string;
-            fate: string;
-            /** Format: date-time */
-            goneAt?: string;
-            kind: string;
-            name: string;
-            namespace: string;
-            pods?: string[] | null;
-            queue: string;
-        };
         PlacementForecast: {
             /** Format: int64 */
             ahead: number;
@@ -4706,7 +4692,25 @@ export interface components {
             /** Format: int64 */
             wanted?: number;
         };
-        Window: {
+        WindowList: {
+            booked?: components["schemas"]["BookedStart"][] | null;
+            items: components["schemas"]["WindowOccurrence"][] | null;
+        };
+        WindowOccupant: {
+            /** Format: date-time */
+            dueAt: string;
+            /** Format: date-time */
+            evictedAt?: string;
+            fate: string;
+            /** Format: date-time */
+            goneAt?: string;
+            kind: string;
+            name: string;
+            namespace: string;
+            pods?: string[] | null;
+            queue: string;
+        };
+        WindowOccurrence: {
             conflicts?: string[] | null;
             /** Format: date-time */
             emptyAt?: string;
@@ -4725,11 +4729,7 @@ export interface components {
             state: string;
             /** Format: int64 */
             staying: number;
-            workloads?: components["schemas"]["Occupant"][] | null;
-        };
-        WindowList: {
-            booked?: components["schemas"]["Booking"][] | null;
-            items: components["schemas"]["Window"][] | null;
+            workloads?: components["schemas"]["WindowOccupant"][] | null;
         };
         WorkloadContainer: {
             /** @description The command and its arguments. Omitted if the container runs the image's default. */
