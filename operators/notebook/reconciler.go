@@ -1,6 +1,7 @@
 package notebook
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -69,8 +70,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			step.Event = life.Warning("NotebookHindered", problem)
 		}
 	}
+	if state, has := idleStates[step.Status.Phase]; has {
+		step.Status.Message = cmp.Or(step.Status.Message, jobview.IdleGPUsOf(nb).MessageFor(state, time.Now()))
+	}
 	err = r.applyStep(ctx, nb, pod, &step)
 	return onepod.Result(step.After, err)
+}
+
+// idleStates lists the phases in which a Notebook's status reports idle GPUs.
+var idleStates = map[v1alpha1.NotebookPhase]jobview.Phase{
+	v1alpha1.NotebookRunning: jobview.PhaseRunning, v1alpha1.NotebookStopped: jobview.Suspended,
 }
 
 // addPolledStatus adds the estimated start time, or the idle time and the pod's problems, to the status, and schedules

@@ -71,7 +71,7 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 	const maxGaps = 8
 	from := r.Gaps.Next(time.Time{})
 	for range maxGaps {
-		if found && !b.At.After(from) {
+		if from.IsZero() || found && !b.At.After(from) {
 			break
 		}
 		free, fits := f.earliest(r.Eventually(), from)

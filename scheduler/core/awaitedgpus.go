@@ -1,6 +1,7 @@
 package core
 
 import (
+	"fmt"
 	"slices"
 
 	"muster.sh/muster/internal/resource"
@@ -140,4 +141,30 @@ func awaitsGPUsOf(m *Machine, g, holder *group, nodes []string) bool {
 	return !g.isUnplaceable() && g.need().sum().HasGPUs() && slices.ContainsFunc(m.reachOf(g).Nodes(m.book), func(node string) bool {
 		return slices.Contains(nodes, node) && (r.Closed == nil || !r.Closed(node))
 	})
+}
+
+// DescribeIdlePolicy names a queue that would release idle GPUs on the nodes of a waiting gang. It is too slow for lists of gangs.
+func DescribeIdlePolicy(m *Machine, id gang.ID) []string {
+	if g := m.groups[id]; g != nil {
+		return describeIdlePolicy(m, g, g.verdictCode())
+	}
+	return nil
+}
+
+func describeIdlePolicy(m *Machine, g *group, code gang.Code) []string {
+	lacksCapacity := waitsForTurn(code) || code == gang.AtLimit
+	if !lacksCapacity || g.phase != Waiting || !m.queues.HasIdleTimeouts() || !g.need().sum().HasGPUs() {
+		return nil
+	}
+	for _, id := range ordered.Keys(m.book.GangsOn(m.reachOf(g).Nodes(m.book))) {
+		holder := m.groups[id]
+		if holder == nil || !m.book.Charge(id).HasGPUs() {
+			continue
+		}
+		if policy := m.queues.IdleGPUs(holder.queueName()); policy.Timeout > 0 && !policy.OnlyReports {
+			return []string{fmt.Sprintf("It can start sooner if GPUs of queue %s stay idle for %s, because that queue then releases them.",
+				holder.queueName(), gang.Duration(policy.Timeout))}
+		}
+	}
+	return nil
 }

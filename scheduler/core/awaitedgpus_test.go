@@ -28,11 +28,14 @@ func TestGPUsAreAwaitedOnlyByAGangThatTheirReleaseWouldHelp(t *testing.T) {
 		c.queues(test.team, test.other)
 		holder := c.submit(onePod("holder", "team", 4, 0, "n0"))
 		c.submit(onePod("neighbor", "other", 4, 0, "n1"))
-		c.submit(test.waiter)
+		waiter := c.submit(test.waiter)
 		c.want(1, 1, 0)
 		want := core.HeldGPUs{Whole: 4, AreAwaited: test.isAwaited, WouldSuffice: test.isAwaited, Idle: queue.IdleGPUs{Timeout: time.Hour}}
 		if got := core.GPUsOf(c.Machine, holder.id()); got != want {
 			t.Errorf("a gang that %s: got %+v, want %+v", name, got, want)
+		}
+		if got := core.DescribeIdlePolicy(c.Machine, waiter.id()); test.isAwaited && len(got) != 1 || name == "lacks another node" && got != nil {
+			t.Errorf("a gang that %s is told %q", name, got)
 		}
 	}
 }

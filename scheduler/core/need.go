@@ -184,8 +184,9 @@ func (m *Machine) request(g *group, n need) request {
 		r.MinFree = g.minResources()
 	}
 	g.addTopology(&r.Request)
+	r.Wants, r.keys = g.wants(n)
 	g.addWindows(&r.Request)
-	if r.Wants, r.keys = g.wants(n); g.needsRules(n.books || m.holds.Of(g.decl.ID) != nil) {
+	if g.needsRules(n.books || m.holds.Of(g.decl.ID) != nil) {
 		m.neighbors.AddRules(&r.Request, m.book.Empty())
 	}
 	if !r.MinFree.IsZero() { // Pods that are created later are assumed to use the same node pool, unless that pool is too small for them.

@@ -22,6 +22,8 @@ type Start struct {
 	Overrun bool `json:"-"`
 }
 
+const waitsForLimit = "it waits for a limit on running jobs or per user"
+
 // startOf returns the expected start of a gang, or nil if the gang is not waiting.
 func (m *Machine) startOf(g *group) *Start {
 	switch b, gone := m.holds.Booking(g.decl.ID), m.victimsGoneBy(g); {
@@ -34,7 +36,7 @@ func (m *Machine) startOf(g *group) *Start {
 	case g.preempts != nil:
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case g.overCap() != nil:
-		return &Start{Unknown: "it waits for a limit on running jobs or per user"}
+		return &Start{Unknown: waitsForLimit}
 	case g.verdictCode() == gang.InWindow:
 		return startAfterWindows(m, g)
 	case b == nil && g.attempt.usesLent:

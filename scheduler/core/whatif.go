@@ -26,6 +26,8 @@ type Prediction struct {
 	Evicted string
 	// Start is the estimated start, if the gang would wait.
 	Start Estimate
+	// WhyNoStart is set if a policy prevents an estimate.
+	WhyNoStart string
 	// RequestsNodes is true if the gang is too large for the cluster, and autoscalers would be asked for more nodes.
 	RequestsNodes bool
 }
@@ -130,13 +132,17 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		}
 	}
 	if f.Verdict.Code == gang.InWindow {
-		f.Verdict = withWindows(m, g, f.Verdict)
+		f.Verdict, f.WhyNoStart = withWindows(m, g, f.Verdict), startAfterWindows(m, g).Unknown
 		return f
+	}
+	if f.Verdict.Code == gang.AtLimit {
+		f.WhyNoStart = waitsForLimit
 	}
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {
 		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
 	}
 	f.Verdict = m.withLimitsOfNodes(g, f.Verdict).Add(g.describeOrder(f.Verdict.Code)...).Add(g.describeUnknownFlavors()...)
+	f.Verdict = f.Verdict.Add(describeIdlePolicy(m, g, f.Verdict.Code)...)
 	return f
 }
 

@@ -193,7 +193,7 @@ func conflictsOf(m *Machine, r *WindowRecord) (conflicts []string) {
 		}
 	}
 	for _, other := range m.windows.Current {
-		if n := shared[other]; n > 0 && other.Name != r.Name && other.Overlaps(&r.Window) {
+		if n := shared[other]; n > 0 && other.Name != r.Name && m.windows.Overlap(other, &r.Window) {
 			conflicts = append(conflicts, fmt.Sprintf("window %s overlaps on %s", other.Name, gang.Plural(n, "node", "nodes")))
 		}
 	}
@@ -245,6 +245,10 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 		list = fmt.Sprintf("%s and %d more", closed[0].Name, more)
 	}
 	evidence, fix := g.describeStayUntil(closed[len(closed)-1])
+	if v.Code == gang.InWindow && g.phase == Waiting && exceedsAllGaps(g, closed) {
+		v.Unplaceable = true
+		fix = "Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
+	}
 	if v.Code != gang.InWindow {
 		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
 	}
@@ -255,6 +259,12 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	return v.Add(evidence...)
 }
 
+// exceedsAllGaps reports whether none of the windows ever opens its nodes to a gang.
+func exceedsAllGaps(g *group, closed []*window.Window) bool {
+	s := g.stay()
+	return len(closed) > 0 && !slices.ContainsFunc(closed, func(w *window.Window) bool { return !s.ExceedsGaps(w) })
+}
+
 // describeStayUntil explains why a waiting gang cannot use the time before a window, and how it could.
 func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix string) {
 	s := g.stay()
@@ -262,10 +272,8 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 		fix = "If the job ends before the window, declare its runtime in muster.sh/runtime. Otherwise it starts after the window."
 	}
 	switch {
-	case g.phase == Waiting && s.ExceedsGap(w):
-		gap := gang.Duration(max(w.Period-w.End.Sub(w.Start), 0))
-		return []string{"The window recurs after " + gap + ", which is too short for the job."},
-			"Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
+	case g.phase == Waiting && s.ExceedsGaps(w):
+		return []string{"The window " + w.Name + " recurs after " + gang.Duration(w.LongestGap()) + ", which is too short for the job."}, ""
 	case g.phase != Waiting || w.State != window.Upcoming:
 		return nil, ""
 	case g.decl.RunsForever:
@@ -279,10 +287,10 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 // startAfterWindows describes the start of a gang that waits for windows to end. The gang has no booking until then.
 func startAfterWindows(m *Machine, g *group) *Start {
 	switch closed := closedWindows(m, g); {
-	case slices.ContainsFunc(closed, g.stay().ExceedsGap):
+	case exceedsAllGaps(g, closed):
 		return &Start{Unknown: "it does not fit between two occurrences of a window"}
 	case len(closed) == 1 && !closed[0].End.IsZero():
-		return &Start{Unknown: "it cannot start before " + window.FormatTime(closed[0].End) + ", and later jobs can go first until then"}
+		return &Start{Unknown: "it cannot start before " + window.FormatTime(closed[0].End)}
 	}
 	return &Start{Unknown: "it waits for the end of a maintenance window or a reservation"}
 }

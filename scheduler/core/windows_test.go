@@ -260,7 +260,7 @@ func TestARecurringWindowConflictsWithLaterWindowsAndWithLongJobs(t *testing.T) 
 			t.Errorf("after %d days: got %q", days, r.Conflicts)
 		}
 	}
-	c.wantMessage(c.submit(onePod("long", "team", 1, 2*day)), "The window recurs after 23h, which is too short for the job.")
+	c.wantMessage(c.submit(onePod("long", "team", 1, 2*day)), "The window course recurs after 23h, which is too short for the job.")
 }
 
 func TestAJobWithoutARuntimeAvoidsTheNodesOfADistantWindow(t *testing.T) {
@@ -270,6 +270,36 @@ func TestAJobWithoutARuntimeAvoidsTheNodesOfADistantWindow(t *testing.T) {
 		c.submit(onePod("job", "team", 1, 0))
 		if c.want(1); c.Bound["job-001"] == node {
 			t.Errorf("the job runs on %s", node)
+		}
+	}
+}
+
+func TestAGangThatAlsoNeedsOpenNodesBooksTheEndOfAWindow(t *testing.T) {
+	for _, length := range []time.Duration{5 * time.Hour, 30 * time.Hour} {
+		c := newWindowSite(t, 2)
+		w := c.addWindow(time.Hour, length, nil, "n1")
+		large := c.submit(workload{name: "large", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8), runtime: 2 * time.Hour})
+		c.run(max(w.End.Sub(c.Now)-window.Horizon, 0) + time.Minute)
+		c.submit(onePod("long", "team", 8, 40*time.Hour))
+		c.submit(onePod("short", "team", 8, 3*time.Hour))
+		c.want(0, 0, 1)
+		c.wantMessage(large, "reserved by the window window-0")
+		if r, _ := c.Machine.Record(large.id()); r.Start.Estimate.Sub(w.End).Abs() > time.Minute {
+			t.Errorf("got the start %+v, want %s", r.Start, w.End)
+		}
+		c.run(w.End.Sub(c.Now) + time.Minute)
+		c.want(2, 0, 0)
+	}
+}
+
+func TestOnlyAJobThatExceedsEveryGapNeedsAction(t *testing.T) {
+	const day = 24 * time.Hour
+	c := newWindowSite(t, 1)
+	start := c.Now.Add(time.Hour)
+	c.SetWindows(window.Window{Name: "weekdays", Start: start, End: start.Add(time.Hour), Period: day, LongestPeriod: 3 * day})
+	for runtime, want := range map[time.Duration]bool{2 * day: false, 4 * day: true} {
+		if v := c.predict(new(onePod("", "team", 1, runtime))).Verdict; v.Code != gang.InWindow || v.Cause().NeedsAction() != want {
+			t.Errorf("%s: got %s", runtime, v.String())
 		}
 	}
 }

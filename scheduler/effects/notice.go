@@ -34,6 +34,9 @@ func (c *Config) storeNotice(ctx context.Context, p *v1.Pod, n *core.Notice) err
 			LastTransitionTime: metav1.NewTime(n.Given), LastProbeTime: metav1.NewTime(n.Until),
 		}
 		event.reason, event.note = "PreemptionNotice", "The pod will be evicted at "+at+", or when it reports a checkpoint: "+n.Reason
+		if !n.Until.After(n.Given) {
+			event.note = "The pod is evicted now: " + n.Reason
+		}
 	}
 	patch, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": p.UID, "annotations": map[string]any{v1alpha1.EvictAtAnnotation: deadline}},

@@ -22,13 +22,17 @@ func (a *API) addOutlook(r *http.Request, id gang.ID, g *v1.Gang) error {
 	var way core.Timeline
 	var estimate core.Estimate
 	var quota *core.QuotaUse
+	var idlePolicy []string
 	err := a.Query(r.Context(), func(m *core.Machine) {
-		a.searchAllowance.spend(a.Now, func() { way, estimate, quota = m.Way(id), m.Later(id), m.QuotaUse(id) })
+		a.searchAllowance.spend(a.Now, func() {
+			way, estimate, quota, idlePolicy = m.Way(id), m.Later(id), m.QuotaUse(id), core.DescribeIdlePolicy(m, id)
+		})
 	})
 	if err != nil {
 		return err
 	}
 	setEstimate(g.Start, estimate)
+	g.Verdict.Evidence = append(g.Verdict.Evidence, idlePolicy...)
 	for _, p := range way.Placings {
 		g.Start.Placings = append(g.Start.Placings, v1.Placing(p))
 	}

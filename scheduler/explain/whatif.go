@@ -104,7 +104,7 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 
 func predictionOf(f *core.Prediction) v1.Prediction {
 	out := v1.Prediction{Starts: f.Verdict.Code == gang.Reserved, Queue: f.Queue, Ahead: f.Ahead, Evicted: f.Evicted}
-	out.RequestsNodes = f.RequestsNodes
+	out.RequestsNodes, out.WhyNoEstimate = f.RequestsNodes, f.WhyNoStart
 	if !out.Starts {
 		v := verdictOf(&f.Verdict)
 		out.Verdict = &v

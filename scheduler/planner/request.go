@@ -59,7 +59,8 @@ func (r *Request) Excludes(s *gang.Shape, node string) bool {
 
 // Gaps describes the times between the occurrences of windows.
 type Gaps struct {
-	// Next returns the start of the first gap after a time, or after the present for the zero time.
+	// Next returns the start of the first gap after a time, or after the present for the zero time. It returns the zero
+	// time if there is none.
 	Next func(after time.Time) time.Time
 	// Closed replaces Request.Closed, and omits the nodes that open again.
 	Closed func(node string) bool

@@ -12,6 +12,16 @@ type IdleGPUs struct {
 // IdleGPUs returns the policy of a queue. Each setting comes from the queue or from its nearest ancestor that has it.
 func (t *Tree) IdleGPUs(queue string) IdleGPUs { return t.nodes[queue].idleGPUs() }
 
+// HasIdleTimeouts reports whether any queue has a timeout for idle GPUs.
+func (t *Tree) HasIdleTimeouts() bool {
+	for _, n := range t.nodes {
+		if n.IdleGPUTimeout != nil {
+			return true
+		}
+	}
+	return false
+}
+
 func (n *node) idleGPUs() (policy IdleGPUs) {
 	if n == nil {
 		return policy

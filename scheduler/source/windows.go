@@ -161,7 +161,7 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 			w.Period = next.Sub(w.Start)
 			w.Lead = min(w.Lead, max(w.Period-length, 0)/2)
 		}
-		if hasNoGap(times, o.CreationTimestamp.Time, length) {
+		if w.LongestPeriod = longestPeriod(times, o.CreationTimestamp.Time); w.Period > 0 && max(w.Period, w.LongestPeriod) <= length {
 			return fmt.Errorf("the duration %s lasts until the next start: use a shorter one, or a window without a schedule", spec.Duration)
 		}
 	case spec.Start != nil:
@@ -178,16 +178,13 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 	return nil
 }
 
-// hasNoGap reports whether each of the first occurrences of a schedule lasts until the next.
-func hasNoGap(times timetable.Times, since time.Time, length time.Duration) bool {
-	const checked = 200 // more than the hours of a week
-	start := times.Next(since)
-	for range checked {
+// longestPeriod returns the longest time between two of the first starts of a schedule. They cover a week, or 200 starts.
+func longestPeriod(times timetable.Times, since time.Time) (longest time.Duration) {
+	const checked, week = 200, 7 * 24 * time.Hour
+	first := times.Next(since)
+	for i, start := 0, first; i < checked && !start.IsZero() && start.Sub(first) < week; i++ {
 		next := times.Next(start)
-		if next.IsZero() || next.Sub(start) > length {
-			return false
-		}
-		start = next
+		longest, start = max(longest, next.Sub(start)), next
 	}
-	return true
+	return longest
 }

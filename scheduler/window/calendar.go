@@ -10,9 +10,10 @@ import (
 // Calendar holds the windows, indexed by node. The zero value has no windows.
 type Calendar struct {
 	// All lists the windows in every state, and Current those that apply.
-	All     []Window
-	Current []*Window
-	onNode  map[string][]*Window
+	All      []Window
+	Current  []*Window
+	onNode   map[string][]*Window
+	overlaps map[[2]timing]bool
 }
 
 // NewCalendar returns the calendar of the given windows and nodes.
@@ -86,8 +87,11 @@ func (c *Calendar) ClosedForGood(s *Stay, now time.Time) func(node string) bool 
 // Reopens returns the first time after t at which a gap begins that the gang may book, or the zero time.
 func (c *Calendar) Reopens(s *Stay, t time.Time) (first time.Time) {
 	for _, w := range c.Current {
-		if s.awaitsGap(w) && (first.IsZero() || w.reopensAfter(t).Before(first)) {
-			first = w.reopensAfter(t)
+		if !s.awaitsGap(w) {
+			continue
+		}
+		if at := w.reopensAfter(t); !at.IsZero() && (first.IsZero() || at.Before(first)) {
+			first = at
 		}
 	}
 	return first

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"muster.sh/muster/internal/job/timetable"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -41,6 +40,10 @@ type Window struct {
 	Schedule string `json:"schedule,omitempty"`
 	// Period is the time from Start to the start of the next occurrence, or zero. Later occurrences are assumed to keep that distance.
 	Period time.Duration `json:"period,omitempty"`
+	// LongestPeriod is the longest such time in an irregular schedule, or zero.
+	LongestPeriod time.Duration `json:"longestPeriod,omitempty"`
+	// EndsSoon is true if End is within the Horizon.
+	EndsSoon bool `json:"endsSoon,omitempty"`
 	// Queues lists the queues that may use the nodes, with their descendants.
 	Queues []string `json:"queues,omitempty"`
 	// Lead is the runtime that is assumed for a gang whose runtime is unknown.
@@ -50,8 +53,13 @@ type Window struct {
 // Applies reports whether the window affects scheduling.
 func (w *Window) Applies() bool { return w.State == Upcoming || w.State == Active }
 
+// Horizon is how long before the end of a window gangs can book that end. An earlier booking would leave the gangs' other nodes idle
+// for days if the later jobs have no runtimes.
+const Horizon = 24 * time.Hour
+
 // SetState sets the state of a valid window for a time.
 func (w *Window) SetState(now time.Time) {
+	w.EndsSoon = !w.End.IsZero() && w.End.Sub(now) <= Horizon
 	switch {
 	case now.Before(w.Start):
 		w.State = Upcoming
@@ -64,14 +72,17 @@ func (w *Window) SetState(now time.Time) {
 
 // NextChange returns the first time at which the state of a window changes, or the zero time.
 func NextChange(all []Window) (next time.Time) {
-	for i := range all {
-		at := all[i].End
-		if all[i].State == Upcoming {
-			at = all[i].Start
-		}
-		if all[i].Applies() && !at.IsZero() && (next.IsZero() || at.Before(next)) {
+	note := func(applies bool, at time.Time) {
+		if applies && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
+	}
+	for i := range all {
+		w := &all[i]
+		ends := w.Applies() && !w.End.IsZero()
+		note(w.State == Upcoming, w.Start)
+		note(ends && !w.EndsSoon, w.End.Add(-Horizon))
+		note(ends, w.End)
 	}
 	return next
 }
@@ -79,23 +90,6 @@ func NextChange(all []Window) (next time.Time) {
 // Selects reports whether a node belongs to the window.
 func (w *Window) Selects(node string, labels map[string]string) bool {
 	return !slices.ContainsFunc(w.Nodes, func(r gang.Requirement) bool { return !r.Meets(node, labels) })
-}
-
-// Overlaps reports whether two windows have a moment in common. Of two recurring windows, only the given occurrences are compared.
-func (w *Window) Overlaps(other *Window) bool {
-	if other.Schedule != "" && w.Schedule == "" {
-		w, other = other, w
-	}
-	start, end := w.Start, w.End
-	if w.Schedule != "" && other.Schedule == "" && !other.Start.Before(end) {
-		times, invalid := timetable.Parse(w.Schedule, "UTC", w.Start)
-		if invalid != nil {
-			return false
-		}
-		start = times.Next(other.Start.Add(-w.End.Sub(w.Start)))
-		end = start.Add(w.End.Sub(w.Start))
-	}
-	return (end.IsZero() || other.Start.Before(end)) && (other.End.IsZero() || start.Before(other.End))
 }
 
 // String names the window with its times.
@@ -126,6 +120,8 @@ type Stay struct {
 	Since time.Time
 	// Notice is the gang's notice period. It is zero for a gang that is not evicted.
 	Notice time.Duration
+	// Spans is true if a waiting gang needs both open and closed nodes.
+	Spans bool
 }
 
 // Owns reports whether a window admits the gang.
@@ -161,35 +157,50 @@ func (s *Stay) ClosesAt(w *Window) time.Time {
 // IsClosed reports whether a window keeps the gang's new pods off its nodes at a time. The result ignores the end of the window.
 func (s *Stay) IsClosed(w *Window, at time.Time) bool { return !at.Before(s.ClosesAt(w)) && !s.Owns(w) }
 
-// A gang that needs closed nodes normally has no booking, so that it leaves no nodes idle before the window has ended. If the window
-// recurs, other gangs could then refill the nodes in every cycle. A gang that has missed a whole gap is therefore booked for a later one.
+// A gang that needs only closed nodes has no booking, because the window empties them, and the gang keeps its position. Later gangs
+// could delay a gang that also needs open nodes, so it books the end of the window, once that is within the Horizon. If a window
+// recurs, other gangs could refill the nodes in every cycle, so any gang that has missed a whole gap is booked for a later one.
 
 // reopenDelay is the time that the source gets to report the end of a window.
 const reopenDelay = 5 * time.Second
 
-// awaitsGap reports whether the gang has waited since the previous occurrence of a window, and fits between two occurrences.
+// awaitsGap reports whether the gang may book the time after an occurrence of a window.
 func (s *Stay) awaitsGap(w *Window) bool {
-	return w.Period > 0 && !s.Since.IsZero() && s.Since.Before(w.End.Add(-w.Period)) && !s.Owns(w) && !s.ExceedsGap(w)
+	hasMissedGap := w.Period > 0 && !s.Since.IsZero() && s.Since.Before(w.End.Add(-w.Period))
+	booksEnd := s.Spans && w.EndsSoon
+	return (hasMissedGap || booksEnd) && !s.Owns(w) && !s.exceeds(w, w.Period)
 }
 
-// ExceedsGap reports whether the gang is too long for the time between an occurrence of a recurring window and the next.
-func (s *Stay) ExceedsGap(w *Window) bool {
-	return w.Period > 0 && !s.ClosesAt(w).Add(w.Period).After(w.End.Add(reopenDelay))
+// ExceedsGaps reports whether the gang is too long for every gap between the occurrences of a recurring window.
+func (s *Stay) ExceedsGaps(w *Window) bool { return s.exceeds(w, max(w.Period, w.LongestPeriod)) }
+
+func (s *Stay) exceeds(w *Window, period time.Duration) bool {
+	return period > 0 && !s.ClosesAt(w).Add(period).After(w.End.Add(reopenDelay))
 }
 
-// reopensAfter returns the first time after t at which an occurrence of a recurring window is over.
+// LongestGap returns the longest time between two occurrences of a recurring window.
+func (w *Window) LongestGap() time.Duration {
+	return max(max(w.Period, w.LongestPeriod)-w.End.Sub(w.Start), 0)
+}
+
+// reopensAfter returns the first time after t at which an occurrence of the window is over, or the zero time.
 func (w *Window) reopensAfter(t time.Time) time.Time {
 	first := w.End.Add(reopenDelay)
-	if t.Before(first) {
+	switch {
+	case t.Before(first):
 		return first
+	case w.Period == 0:
+		return time.Time{}
 	}
 	return first.Add((t.Sub(first)/w.Period + 1) * w.Period)
 }
 
 // isClosedLater is like IsClosed, for a booking.
 func (s *Stay) isClosedLater(w *Window, at time.Time) bool {
-	if s.awaitsGap(w) { // The time moves to the corresponding time before the current occurrence.
-		at = at.Add(-w.reopensAfter(at).Sub(w.End.Add(reopenDelay)))
+	if !s.awaitsGap(w) {
+		return s.IsClosed(w, at)
 	}
-	return s.IsClosed(w, at)
+	// The time moves to the corresponding time before the current occurrence.
+	reopens := w.reopensAfter(at)
+	return !reopens.IsZero() && s.IsClosed(w, at.Add(-reopens.Sub(w.End.Add(reopenDelay))))
 }

@@ -24,6 +24,9 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		if len(q.MaxPerUser) > 0 {
 			parts = append(parts, "each user may have "+listAmounts(q.MaxPerUser))
 		}
+		if above := limitedAncestors(queues, q.Parent); len(above) > 0 {
+			parts = append(parts, "the limits of "+strings.Join(above, " and ")+" apply")
+		}
 		if q.UserTurns {
 			parts = append(parts, "users take turns")
 		}
@@ -50,6 +53,19 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		}
 	}
 	return t
+}
+
+// limitedAncestors returns a queue and its ancestors, as far as they limit running jobs or users.
+func limitedAncestors(queues []branch, name string) (found []string) {
+	for _, q := range slices.Backward(queues) { // Parents come before their children.
+		if q.Name != name {
+			continue
+		}
+		if name = q.Parent; q.MaxRunning > 0 || len(q.MaxPerUser) > 0 {
+			found = append(found, q.Name)
+		}
+	}
+	return found
 }
 
 func listAmounts(amounts explainv1.Amounts) string {

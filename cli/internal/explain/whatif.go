@@ -264,10 +264,8 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 	}
 	v := result.Verdict
 	summary := cmp.Or(v.Summary, v.Message)
-	unknown := map[string]string{
-		"AtLimit": "it waits for a limit on running jobs or per user", "InWindow": "it needs the nodes of a window",
-	}[v.Code]
-	start := cmp.Or(result.Estimate, &explainv1.Start{Unknown: cmp.Or(unknown, "it depends on jobs whose start or end cannot be predicted")})
+	unknown := cmp.Or(result.WhyNoEstimate, "it depends on jobs whose start or end cannot be predicted")
+	start := cmp.Or(result.Estimate, &explainv1.Start{Unknown: unknown})
 	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v, Start: start}
 	return append(append(t.Sentence(toneOfVerdict(v), summary), ""), t.Lines(gangDetails(g))...)
 }

@@ -195,7 +195,10 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	if w, err = awaitEmpty(ctx, cmd, o.Name, w.Start.Truncate(time.Second), scheduler.Window); err != nil {
 		return err
 	}
-	return show(cmd, []string{"The nodes are free" + caveatOf(outcomesOf(ctx, conn, w)) + "."})
+	if outcomes, err = outcomesOf(ctx, conn, w); err != nil {
+		return err
+	}
+	return show(cmd, []string{"The nodes are free" + caveatOf(outcomes) + "."})
 }
 
 // createOrReplace creates a window. It takes over the name of a window that has ended.
@@ -226,9 +229,9 @@ func (r *creation) plan(
 	if w.Nodes == 0 || w.Nodes < sets.New(spec.Nodes...).Len() {
 		return nil, nil, fmt.Errorf(`%s; see "muster nodes"`, cmp.Or(append(w.Conflicts, "the window has already ended")...))
 	}
-	outcomes := outcomesOf(ctx, conn, w)
-	if spec.Schedule != "" {
-		return w, outcomes, nil
+	outcomes, err := outcomesOf(ctx, conn, w)
+	if err != nil || spec.Schedule != "" {
+		return w, outcomes, err
 	}
 	isChosen := spec.Start != nil
 	spec.Start, spec.TimeZone = &metav1.Time{Time: w.Start}, ""

@@ -3,12 +3,15 @@ package windows
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,57 +34,46 @@ type outcome struct {
 	mayFail bool
 }
 
-// outcomesOf returns one outcome for each workload on the nodes of a window. The most serious come first. A workload that the user
-// cannot read keeps the name of its gang.
-func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) []outcome {
-	index := workloads{reader: c, pods: map[string]map[string]*corev1.Pod{}, jobs: map[jobview.PodGroup]map[string]*jobview.Job{}}
+// outcomesOf returns the outcomes for the workloads on the nodes of a window, the most serious first. A workload that the user
+// may not read keeps the name of its gang.
+func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) ([]outcome, error) {
+	index := workloads{reader: c, jobs: map[jobview.PodGroup]map[string]*jobview.Job{}}
+	pods := index.podsOf(ctx, w)
 	all := make([]outcome, len(w.Workloads))
 	for i := range all {
 		o := &all[i]
 		o.Occupant, o.name = w.Workloads[i], strings.ToLower(w.Workloads[i].Kind)+"/"+w.Workloads[i].Name
-		if pod := index.pod(ctx, o.Namespace, cmp.Or(o.Pods...)); pod != nil {
+		if pod := pods[client.ObjectKey{Namespace: o.Namespace, Name: cmp.Or(o.Pods...)}]; pod != nil {
 			o.complete(pod, index.jobOf(ctx, pod))
 		}
+		for _, name := range o.Pods {
+			delete(pods, client.ObjectKey{Namespace: o.Namespace, Name: name})
+		}
 	}
-	for _, pod := range podsOutsideQueues(ctx, c, w) {
-		o := outcome{Occupant: explainv1.Occupant{Namespace: pod.Namespace, Kind: "Pod", Fate: fateOutside}, name: "pod/" + pod.Name}
-		o.complete(pod, index.jobOf(ctx, pod))
-		all = append(all, o)
+	nodes := sets.New(w.NodeNames...)
+	for _, pod := range pods {
+		if len(w.Queues) == 0 && nodes.Has(pod.Spec.NodeName) && needsDrain(pod) {
+			o := outcome{Occupant: explainv1.Occupant{Namespace: pod.Namespace, Kind: "Pod", Fate: fateOutside}, name: "pod/" + pod.Name}
+			o.complete(pod, index.jobOf(ctx, pod))
+			all = append(all, o)
+		}
 	}
-	slices.SortStableFunc(all, func(a, b outcome) int { return cmp.Compare(a.rank(), b.rank()) })
-	seen := map[[2]string]bool{}
-	return slices.DeleteFunc(all, func(o outcome) bool {
-		key := [2]string{o.Namespace, o.name}
-		defer func() { seen[key] = true }()
-		return seen[key]
-	})
+	order := func(a, b outcome) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.name, b.name))
+	}
+	// Each pod of a workload can be a gang. The one that leaves last represents those with the same fate.
+	slices.SortStableFunc(all, func(a, b outcome) int { return cmp.Or(order(a, b), b.GoneAt.Compare(a.GoneAt)) })
+	return slices.CompactFunc(all, func(a, b outcome) bool { return order(a, b) == 0 }), index.err
 }
 
 // fateOutside is the fate of a pod that belongs to no queue.
 const fateOutside = "Outside"
 
-// podsOutsideQueues returns the other pods that "kubectl drain" would evict from the nodes of a maintenance window.
-func podsOutsideQueues(ctx context.Context, c client.Reader, w *explainv1.Window) (found []*corev1.Pod) {
-	var list corev1.PodList
-	if len(w.Queues) > 0 || w.Nodes == 0 || c.List(ctx, &list) != nil {
-		return nil
-	}
-	nodes, known := sets.New(w.NodeNames...), sets.New[client.ObjectKey]()
-	for i := range w.Workloads {
-		for _, name := range w.Workloads[i].Pods {
-			known.Insert(client.ObjectKey{Namespace: w.Workloads[i].Namespace, Name: name})
-		}
-	}
-	for i := range list.Items {
-		pod := &list.Items[i]
-		owner := cmp.Or(metav1.GetControllerOf(pod), &metav1.OwnerReference{})
-		runs := pod.DeletionTimestamp == nil && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed
-		belongsToNode := owner.Kind == "DaemonSet" || owner.Kind == "Node"
-		if runs && !belongsToNode && nodes.Has(pod.Spec.NodeName) && !known.Has(client.ObjectKeyFromObject(pod)) {
-			found = append(found, pod)
-		}
-	}
-	return found
+// needsDrain reports whether "kubectl drain" would evict a pod.
+func needsDrain(pod *corev1.Pod) bool {
+	owner := cmp.Or(metav1.GetControllerOf(pod), &metav1.OwnerReference{})
+	runs := pod.DeletionTimestamp == nil && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed
+	return runs && owner.Kind != "DaemonSet" && owner.Kind != "Node"
 }
 
 func (o *outcome) complete(pod *corev1.Pod, job *jobview.Job) {
@@ -95,9 +87,14 @@ func (o *outcome) complete(pod *corev1.Pod, job *jobview.Job) {
 	case o.Kind == "Pod":
 		o.name = strings.ToLower(owner.Kind) + "/" + owner.Name
 	}
-	if o.Fate != explainv1.FateEnds && !o.endsBy.IsZero() && !o.endsBy.After(o.DueAt) {
+	if o.canEndByLimit() && !o.endsBy.After(o.DueAt) {
 		o.Fate, o.GoneAt = explainv1.FateEnds, o.endsBy
 	}
+}
+
+// canEndByLimit reports whether a time limit could spare a gang the window.
+func (o *outcome) canEndByLimit() bool {
+	return o.Fate != explainv1.FateEnds && o.Fate != fateOutside && !o.endsBy.IsZero()
 }
 
 func (o *outcome) fails() bool { return o.Fate == explainv1.FateEvicted && o.failure != "" }
@@ -138,7 +135,7 @@ func (o *outcome) String() string {
 // delayForLimits returns how much later a window must begin, so that the workloads with a time limit end before they are due to leave.
 func delayForLimits(all []outcome) (delay time.Duration) {
 	for i := range all {
-		if o := &all[i]; o.Fate != explainv1.FateEnds && o.Fate != fateOutside && !o.endsBy.IsZero() {
+		if o := &all[i]; o.canEndByLimit() {
 			const margin = 10 * time.Second // The controller needs time to end the job.
 			delay = max(delay, o.endsBy.Sub(o.DueAt).Truncate(time.Second)+margin)
 		}
@@ -154,24 +151,46 @@ func tableOfOutcomes(all []outcome) *output.Table {
 	return t
 }
 
-// workloads finds the workloads of pods. It lists each kind at most once in a namespace, and treats a failed list as empty.
+// workloads finds the workloads of pods. It lists each kind at most once in a namespace.
 type workloads struct {
 	reader client.Reader
-	pods   map[string]map[string]*corev1.Pod
 	// jobs is indexed by a group without a label, and then by the group's selector.
 	jobs map[jobview.PodGroup]map[string]*jobview.Job
+	// err is the first failure, apart from missing permissions and kinds.
+	err error
 }
 
-func (w *workloads) pod(ctx context.Context, namespace, name string) *corev1.Pod {
-	if w.pods[namespace] == nil {
+// list reports whether the user may list the objects.
+func (w *workloads) list(ctx context.Context, into client.ObjectList, options ...client.ListOption) bool {
+	err := w.reader.List(ctx, into, options...)
+	if err != nil && w.err == nil && !apierrors.IsForbidden(err) && !meta.IsNoMatchError(err) {
+		w.err = fmt.Errorf("cannot list the workloads on the nodes: %w", err)
+	}
+	return !apierrors.IsForbidden(err)
+}
+
+// podsOf returns the pods of all namespaces, or else those of the window's workloads' namespaces.
+func (w *workloads) podsOf(ctx context.Context, window *explainv1.Window) map[client.ObjectKey]*corev1.Pod {
+	pods := map[client.ObjectKey]*corev1.Pod{}
+	add := func(namespace string) bool {
 		var list corev1.PodList
-		_ = w.reader.List(ctx, &list, client.InNamespace(namespace))
-		w.pods[namespace] = map[string]*corev1.Pod{}
+		isAllowed := w.list(ctx, &list, client.InNamespace(namespace))
 		for i := range list.Items {
-			w.pods[namespace][list.Items[i].Name] = &list.Items[i]
+			pods[client.ObjectKeyFromObject(&list.Items[i])] = &list.Items[i]
+		}
+		return isAllowed
+	}
+	if add(metav1.NamespaceAll) {
+		return pods
+	}
+	listed := sets.New[string]()
+	for i := range window.Workloads {
+		if namespace := window.Workloads[i].Namespace; !listed.Has(namespace) {
+			listed.Insert(namespace)
+			add(namespace)
 		}
 	}
-	return w.pods[namespace][name]
+	return pods
 }
 
 // jobOf returns the outermost workload of a pod, or nil.
@@ -188,7 +207,7 @@ func (w *workloads) jobsOf(ctx context.Context, k *jobview.Kind, namespace strin
 	key := jobview.PodGroup{Kind: k, Namespace: namespace}
 	if w.jobs[key] == nil {
 		list := k.List()
-		_ = w.reader.List(ctx, list, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: k.Selector()})
+		w.list(ctx, list, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: k.Selector()})
 		w.jobs[key] = map[string]*jobview.Job{}
 		for i := range list.Items {
 			j := k.Stored(&list.Items[i])

@@ -1,19 +1,24 @@
 package windows
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -35,6 +40,8 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		ignores = `backoffLimit: 0, podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}`
 		ofWeb   = `labels: {pod-template-hash: abc}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-abc, controller: true}]`
 	)
+	lostThrice := `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, status: {executionAttempts: 4}, metadata: {name: w,
+		annotations: {` + bookkeeping.Losses + `: '{"count":3}'}}, spec: {restartPolicy: {type: OnFailure, onFailureRetries: %d}}}`
 	due := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 	for _, test := range []struct{ workload, pod, want string }{
 		{fmt.Sprintf(job, "backoffLimit: 6"), ofJob, "job/w is evicted at 2030-01-01 12:01 UTC, and fails: its evicted pods"},
@@ -44,6 +51,8 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		{fmt.Sprintf(job, "activeDeadlineSeconds: 7200, "+ignores), ofJob, "and waits again 1h0m10s"},
 		{fmt.Sprintf(spark, ""), ofSpark, "spark/w is evicted at 2030-01-01 12:01 UTC, and fails: it has no restartPolicy"},
 		{fmt.Sprintf(spark, "restartPolicy: {type: OnFailure}"), ofSpark, "and waits again"},
+		{fmt.Sprintf(lostThrice, 0), ofSpark, "and fails: it has used up its retries"},
+		{fmt.Sprintf(lostThrice, 1), ofSpark, "and waits again"},
 		{"", "labels: {}", "pod/p is evicted at 2030-01-01 12:01 UTC, and fails: no controller"},
 		{"", ofWeb, "deployment/web is evicted"},
 	} {
@@ -59,7 +68,10 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		}
 		o := explainv1.Occupant{Namespace: "team", Kind: "Pod", Name: "p", Pods: []string{"p"}, Fate: "Evicted", DueAt: due}
 		o.EvictedAt = due.Add(time.Minute)
-		all := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{Workloads: []explainv1.Occupant{o, o}})
+		all, err := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{Workloads: []explainv1.Occupant{o}})
+		if err != nil {
+			t.Fatal(err)
+		}
 		if got := fmt.Sprint(all[0].name, " ", &all[0], " ", delayForLimits(all)); len(all) != 1 || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %d rows and %q, want %q", test.workload, len(all), got, test.want)
 		}
@@ -79,15 +91,27 @@ func TestOnlyAnEndedWindowIsReplaced(t *testing.T) {
 
 func TestPodsWithoutAQueueAreListed(t *testing.T) {
 	cluster := newCluster(t)
-	for name, owner := range map[string]string{"member": "Job", "web": "StatefulSet", "agent": "DaemonSet"} {
+	for name, owner := range map[string]string{"member": "Job", "web-0": "StatefulSet", "web-1": "StatefulSet", "agent": "DaemonSet"} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: name}, Spec: corev1.PodSpec{NodeName: "n"}}
-		pod.OwnerReferences = []metav1.OwnerReference{{Kind: owner, Name: name, Controller: new(true)}}
+		pod.OwnerReferences = []metav1.OwnerReference{{Kind: owner, Name: name[:3], Controller: new(true)}}
 		cluster.WithObjects(pod)
 	}
 	member := explainv1.Occupant{Namespace: "team", Kind: "Job", Name: "member", Pods: []string{"member"}, Fate: "Ends"}
 	w := &explainv1.Window{Nodes: 1, NodeNames: []string{"n"}, Workloads: []explainv1.Occupant{member}}
-	all := outcomesOf(t.Context(), cluster.Build(), w)
-	if len(all) != 2 || all[0].name != "statefulset/web" || caveatOf(all) == "" {
+	all, err := outcomesOf(t.Context(), cluster.Build(), w)
+	if err != nil || len(all) != 2 || all[0].name != "statefulset/web" || caveatOf(all) == "" {
 		t.Errorf("got %+v", all)
+	}
+}
+
+func TestOnlyMissingPermissionsHideWorkloads(t *testing.T) {
+	for _, failure := range []error{apierrors.NewForbidden(corev1.Resource("pods"), "", nil), apierrors.NewTimeoutError("slow", 1)} {
+		cluster := newCluster(t).WithInterceptorFuncs(interceptor.Funcs{
+			List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error { return failure },
+		})
+		w := &explainv1.Window{Workloads: []explainv1.Occupant{{Namespace: "team", Kind: "Pod", Name: "p"}}}
+		if all, err := outcomesOf(t.Context(), cluster.Build(), w); len(all) != 1 || (err == nil) != apierrors.IsForbidden(failure) {
+			t.Errorf("%v: got %+v and %v", failure, all, err)
+		}
 	}
 }

@@ -2,6 +2,7 @@
 package windows
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -91,7 +92,8 @@ func newShowCommand(c *apiclient.Caller) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return show(cmd, describe(output.TerminalOf(cmd.OutOrStdout()), w, outcomesOf(cmd.Context(), conn, w)))
+			outcomes, err := outcomesOf(cmd.Context(), conn, w)
+			return cmp.Or(show(cmd, describe(output.TerminalOf(cmd.OutOrStdout()), w, outcomes)), err)
 		},
 	}
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml")

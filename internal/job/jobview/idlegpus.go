@@ -37,12 +37,23 @@ func IdleGPUsOf(o metav1.Object) (r IdleGPUs) {
 	return r
 }
 
-// withIdleGPUs explains a workload in a state with its record of idle GPUs, unless the workload has another problem.
+// MessageFor returns the text of the record if it applies to a workload that is running or suspended, and otherwise "".
+func (r IdleGPUs) MessageFor(state Phase, now time.Time) string {
+	isWarned := state == PhaseRunning && r.Until.After(now)
+	isOverdue := !r.Deadline.IsZero() && now.Sub(r.Deadline) > time.Minute
+	switch {
+	case isWarned && isOverdue:
+		return r.Message + ". That is delayed, by other suspensions or by missing GPU metrics"
+	case isWarned, state == Suspended && r.Generation > 0:
+		return r.Message
+	}
+	return ""
+}
+
+// withIdleGPUs explains a workload in a state with its record of idle GPUs, unless it runs and has another problem.
 func (j *Job) withIdleGPUs(f Finding, state Phase, now time.Time) Finding {
-	r := &j.idleGPUs
-	isWarned := state == PhaseRunning && r.Until.After(now) && f.Cause == ""
-	if isSuspended := state == Suspended && r.Generation > 0; isWarned || isSuspended {
-		return Finding{cause.GPUsIdle, r.Message}
+	if message := j.idleGPUs.MessageFor(state, now); message != "" && (f.Cause == "" || state == Suspended) {
+		return Finding{cause.GPUsIdle, message}
 	}
 	return f
 }

@@ -19,10 +19,7 @@ func (j *Job) WhyEvictionFails() string {
 	allowed, isLimited, _ := podloss.Allowed(j.Object) // The status reports an invalid annotation.
 	switch o := j.Object.(type) {
 	case *sparkv1beta2.SparkApplication:
-		if policy := o.Spec.RestartPolicy.Type; allowed == 0 && (policy == "" || policy == sparkv1beta2.RestartPolicyNever) {
-			return "it has no restartPolicy, and no " + v1alpha1.InfrastructureRetriesAnnotation
-		}
-		return ""
+		return whyDriverLossFails(o)
 	case *batchv1.Job:
 		left := ptr.Deref(o.Spec.BackoffLimit, 0) - o.Status.Failed
 		if podloss.CountsAsFailure(o) && (o.Status.Active > left || ptr.Deref(o.Spec.BackoffLimitPerIndex, 1) == 0) {
@@ -36,6 +33,23 @@ func (j *Job) WhyEvictionFails() string {
 		return "it has used up its " + v1alpha1.InfrastructureRetriesAnnotation
 	}
 	return ""
+}
+
+func whyDriverLossFails(app *sparkv1beta2.SparkApplication) string {
+	policy, lost := app.Spec.RestartPolicy, podloss.DriverLossesOf(app)
+	allowed := podloss.AllowedDriverLosses(app)
+	if _, isSet := app.Annotations[v1alpha1.InfrastructureRetriesAnnotation]; policy.Type == "" && !isSet {
+		allowed = 0 // An eviction is not a loss by the node.
+	}
+	ownRuns := app.Status.ExecutionAttempts - min(lost.Count, allowed) - lost.Suspended
+	hasRetries := policy.Type == sparkv1beta2.RestartPolicyOnFailure && ownRuns <= ptr.Deref(policy.OnFailureRetries, 0)
+	switch {
+	case lost.Count < allowed, hasRetries, policy.Type == sparkv1beta2.RestartPolicyAlways:
+		return ""
+	case allowed > 0 || policy.Type == sparkv1beta2.RestartPolicyOnFailure:
+		return "it has used up its retries"
+	}
+	return "it has no restartPolicy that restarts it, and no " + v1alpha1.InfrastructureRetriesAnnotation
 }
 
 // EndsBy returns the time by which the deadline or the time limit of a job ends it, given one of its running pods. It returns the zero

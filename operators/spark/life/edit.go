@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/spark/report"
 )
 
@@ -70,8 +71,8 @@ func (l *life) delayEdit() {
 func (l *life) invalidating() {
 	l.step.Status.SubmissionAttempts, l.step.Status.ExecutionAttempts = 0, 0
 	l.step.Status.LastSubmissionAttemptTime = metav1.Time{}
-	if losses(l.App) != (Losses{}) {
-		l.step.Losses = &Losses{}
+	if podloss.DriverLossesOf(l.App) != (podloss.DriverLosses{}) {
+		l.step.Losses = &podloss.DriverLosses{}
 	}
 	if l.record.Raises > 0 {
 		l.step.Record = &report.Record{}

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/spark/plan"
 )
 
@@ -151,7 +152,7 @@ func (w *world) requireOneDriver() {
 
 // requireLosses checks the invariant that only real losses are counted, and each at most once.
 func (w *world) requireLosses() {
-	if counted := losses(w.app).Count; counted > w.lost {
+	if counted := podloss.DriverLossesOf(w.app).Count; counted > w.lost {
 		w.t.Fatalf("%d losses are counted of %d", counted, w.lost)
 	}
 }
@@ -159,7 +160,7 @@ func (w *world) requireLosses() {
 // requireRetries checks the invariant that a run counts against the retry limit only if it exited by itself or still
 // may. An edit resets the count.
 func (w *world) requireRetries() {
-	known := losses(w.app)
+	known := podloss.DriverLossesOf(w.app)
 	if own := w.app.Status.ExecutionAttempts - known.Count - known.Suspended; own > w.ended+1 && !w.edited {
 		w.t.Fatalf("%d runs count against the retry limit, but %d have ended", own, w.ended)
 	}

@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkspec"
@@ -61,7 +62,7 @@ type Seen struct {
 type Step struct {
 	// Losses is the new count of interrupted runs, or nil if the count is unchanged. It must be stored before the
 	// status.
-	Losses *Losses
+	Losses *podloss.DriverLosses
 	// Record is the new record of the run, or nil if it is unchanged. It is stored together with Losses.
 	Record *report.Record
 	Status v1beta2.SparkApplicationStatus

@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/nodeeviction"
 )
 
@@ -31,37 +32,37 @@ func exitsAroundDeletion(delay time.Duration) func(*corev1.Pod) {
 func TestLostDriverIsRecordedOnce(t *testing.T) {
 	for name, tc := range map[string]struct {
 		drivers func(*v1beta2.SparkApplication) []*corev1.Pod
-		known   Losses
-		want    *Losses
+		known   podloss.DriverLosses
+		want    *podloss.DriverLosses
 	}{
-		"it is evicted, preempted, or its node is gone": {driverIn(corev1.PodFailed, disrupted), Losses{}, &Losses{Count: 1, Last: "this"}},
+		"it is evicted, preempted, or its node is gone": {driverIn(corev1.PodFailed, disrupted), podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
 		"the kubelet rejects it": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			pod.Status.Reason, pod.Status.Message = "OutOfcpu", "Pod was rejected: Node didn't have enough resource: cpu"
-		}), Losses{}, &Losses{Count: 1, Last: "this", DroppedByNode: true}},
+		}), podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this", DroppedByNode: true}},
 		"it has filled its own disk": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			pod.Status.Reason, pod.Status.Message = "Evicted", `Usage of EmptyDir volume "scratch" exceeds the limit "10Mi". `
-		}), Losses{}, nil},
+		}), podloss.DriverLosses{}, nil},
 		"it exceeds its GPU share": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			pod.Status.Conditions = []corev1.PodCondition{{Type: nodeeviction.ShareExceededCondition, Status: corev1.ConditionTrue}}
 			pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
-		}), Losses{}, nil},
+		}), podloss.DriverLosses{}, nil},
 		"it is deleted while it runs": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			exited(143)(pod)
 			pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
-		}), Losses{}, &Losses{Count: 1, Last: "this"}},
-		"it is gone":                       {func(*v1beta2.SparkApplication) []*corev1.Pod { return nil }, Losses{}, &Losses{Count: 1, Last: "this"}},
-		"it is not the first":              {driverIn(corev1.PodFailed, disrupted), Losses{Count: 2, Last: "other"}, &Losses{Count: 3, Last: "this"}},
-		"it is already recorded":           {driverIn(corev1.PodFailed, disrupted), Losses{Count: 2, Last: "this"}, nil},
-		"its program fails":                {driverIn(corev1.PodFailed, exited(1)), Losses{}, nil},
-		"its program uses too much memory": {driverIn(corev1.PodFailed, exited(137)), Losses{}, nil},
-		"it finishes before its deletion":  {driverIn(corev1.PodSucceeded, exitsAroundDeletion(-time.Second)), Losses{}, nil},
-		"it exits with 0 on SIGTERM":       {driverIn(corev1.PodSucceeded, exitsAroundDeletion(0)), Losses{}, &Losses{Count: 1, Last: "this"}},
+		}), podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
+		"it is gone":                       {func(*v1beta2.SparkApplication) []*corev1.Pod { return nil }, podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
+		"it is not the first":              {driverIn(corev1.PodFailed, disrupted), podloss.DriverLosses{Count: 2, Last: "other"}, &podloss.DriverLosses{Count: 3, Last: "this"}},
+		"it is already recorded":           {driverIn(corev1.PodFailed, disrupted), podloss.DriverLosses{Count: 2, Last: "this"}, nil},
+		"its program fails":                {driverIn(corev1.PodFailed, exited(1)), podloss.DriverLosses{}, nil},
+		"its program uses too much memory": {driverIn(corev1.PodFailed, exited(137)), podloss.DriverLosses{}, nil},
+		"it finishes before its deletion":  {driverIn(corev1.PodSucceeded, exitsAroundDeletion(-time.Second)), podloss.DriverLosses{}, nil},
+		"it exits with 0 on SIGTERM":       {driverIn(corev1.PodSucceeded, exitsAroundDeletion(0)), podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
 		"it exits with 0 under node pressure": {driverIn(corev1.PodSucceeded, func(pod *corev1.Pod) {
 			disrupted(pod)
 			exited(0)(pod)
 			pod.Status.Conditions[0].Reason = corev1.PodReasonTerminationByKubelet
-		}), Losses{}, &Losses{Count: 1, Last: "this"}},
-		"it runs, and is about to be lost": {driverIn(corev1.PodRunning, func(pod *corev1.Pod) { disrupted(pod); pod.Status.ContainerStatuses = nil }), Losses{}, nil},
+		}), podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
+		"it runs, and is about to be lost": {driverIn(corev1.PodRunning, func(pod *corev1.Pod) { disrupted(pod); pod.Status.ContainerStatuses = nil }), podloss.DriverLosses{}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			app := submitted(v1beta2.ApplicationStateRunning, nil)
@@ -84,32 +85,32 @@ func TestALossCostsNoRetry(t *testing.T) {
 		policy  v1beta2.RestartPolicyType
 		retries string // the annotation
 		runs    int32
-		losses  Losses
+		losses  podloss.DriverLosses
 		later   time.Duration
 		state   v1beta2.ApplicationStateType
 		after   time.Duration
 	}{
-		"first loss without retries":             {policy: "OnFailure", runs: 1, losses: Losses{Count: 1, Last: "this"}, later: time.Minute, state: "PENDING_RERUN"},
-		"it waits a while":                       {policy: "OnFailure", runs: 1, losses: Losses{Count: 1, Last: "this"}, state: "FAILING", after: 10 * time.Second},
-		"and longer each time":                   {policy: "OnFailure", runs: 3, losses: Losses{Count: 3, Last: "this"}, state: "FAILING", after: 30 * time.Second},
-		"last allowed loss":                      {policy: "OnFailure", runs: 3, losses: Losses{Count: 3, Last: "this"}, later: time.Minute, state: "PENDING_RERUN"},
-		"one too many":                           {policy: "OnFailure", runs: 4, losses: Losses{Count: 4, Last: "this"}, later: time.Minute, state: "FAILED"},
-		"the program's own failure after a loss": {policy: "OnFailure", runs: 2, losses: Losses{Count: 1, Last: "other"}, later: time.Minute, state: "FAILED"},
-		"as many as the user allows":             {policy: "OnFailure", retries: "5", runs: 5, losses: Losses{Count: 5, Last: "this"}, later: time.Hour, state: "PENDING_RERUN"},
-		"none, if the user allows none":          {policy: "OnFailure", retries: "0", runs: 1, losses: Losses{Count: 1, Last: "this"}, later: time.Minute, state: "FAILED"},
-		"restart policy Never":                   {policy: "Never", runs: 1, losses: Losses{Count: 1, Last: "this"}, later: time.Minute, state: "FAILED"},
-		"unless the user allows it":              {policy: "Never", retries: "1", runs: 1, losses: Losses{Count: 1, Last: "this"}, later: time.Minute, state: "PENDING_RERUN"},
-		"restart policy Always":                  {policy: "Always", runs: 9, losses: Losses{Count: 9, Last: "this"}, later: time.Hour, state: "PENDING_RERUN"},
+		"first loss without retries":             {policy: "OnFailure", runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this"}, later: time.Minute, state: "PENDING_RERUN"},
+		"it waits a while":                       {policy: "OnFailure", runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this"}, state: "FAILING", after: 10 * time.Second},
+		"and longer each time":                   {policy: "OnFailure", runs: 3, losses: podloss.DriverLosses{Count: 3, Last: "this"}, state: "FAILING", after: 30 * time.Second},
+		"last allowed loss":                      {policy: "OnFailure", runs: 3, losses: podloss.DriverLosses{Count: 3, Last: "this"}, later: time.Minute, state: "PENDING_RERUN"},
+		"one too many":                           {policy: "OnFailure", runs: 4, losses: podloss.DriverLosses{Count: 4, Last: "this"}, later: time.Minute, state: "FAILED"},
+		"the program's own failure after a loss": {policy: "OnFailure", runs: 2, losses: podloss.DriverLosses{Count: 1, Last: "other"}, later: time.Minute, state: "FAILED"},
+		"as many as the user allows":             {policy: "OnFailure", retries: "5", runs: 5, losses: podloss.DriverLosses{Count: 5, Last: "this"}, later: time.Hour, state: "PENDING_RERUN"},
+		"none, if the user allows none":          {policy: "OnFailure", retries: "0", runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this"}, later: time.Minute, state: "FAILED"},
+		"restart policy Never":                   {policy: "Never", runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this"}, later: time.Minute, state: "FAILED"},
+		"unless the user allows it":              {policy: "Never", retries: "1", runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this"}, later: time.Minute, state: "PENDING_RERUN"},
+		"restart policy Always":                  {policy: "Always", runs: 9, losses: podloss.DriverLosses{Count: 9, Last: "this"}, later: time.Hour, state: "PENDING_RERUN"},
 
-		"no restart policy, and a deleted driver": {runs: 1, losses: Losses{Count: 1, Last: "this"}, later: time.Minute, state: "FAILED"},
+		"no restart policy, and a deleted driver": {runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this"}, later: time.Minute, state: "FAILED"},
 		"no restart policy, and a rebooted node": {
-			runs: 1, losses: Losses{Count: 1, Last: "this", DroppedByNode: true}, later: time.Minute, state: "PENDING_RERUN",
+			runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this", DroppedByNode: true}, later: time.Minute, state: "PENDING_RERUN",
 		},
 		"no restart policy, and too many reboots": {
-			runs: 4, losses: Losses{Count: 4, Last: "this", DroppedByNode: true}, later: time.Hour, state: "FAILED",
+			runs: 4, losses: podloss.DriverLosses{Count: 4, Last: "this", DroppedByNode: true}, later: time.Hour, state: "FAILED",
 		},
 		"restart policy Never, and a rebooted node": {
-			policy: "Never", runs: 1, losses: Losses{Count: 1, Last: "this", DroppedByNode: true}, later: time.Minute, state: "FAILED",
+			policy: "Never", runs: 1, losses: podloss.DriverLosses{Count: 1, Last: "this", DroppedByNode: true}, later: time.Minute, state: "FAILED",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/podloss"
 )
 
 // Failed runs and failed submissions have separate retry limits.
@@ -16,15 +17,15 @@ func TestRetriesAreKeptApart(t *testing.T) {
 	for name, tc := range map[string]struct {
 		state             v1beta2.ApplicationStateType
 		submissions, runs int32
-		losses            Losses
+		losses            podloss.DriverLosses
 		again             bool
 	}{
-		"a submission fails first after three runs":     {unsubmitted, 4, 3, Losses{}, true},
-		"submissions have failed twice":                 {unsubmitted, 5, 3, Losses{}, false},
-		"a run fails first after two were suspended":    {failing, 3, 3, Losses{Suspended: 2, LastSuspended: "other"}, true},
-		"runs have failed twice, and one was suspended": {failing, 3, 3, Losses{Suspended: 1, LastSuspended: "other"}, false},
-		"a run fails first after submissions had":       {failing, 5, 1, Losses{}, true},
-		"a run fails that was about to be suspended":    {failing, 2, 2, Losses{Suspended: 1, LastSuspended: "this"}, false},
+		"a submission fails first after three runs":     {unsubmitted, 4, 3, podloss.DriverLosses{}, true},
+		"submissions have failed twice":                 {unsubmitted, 5, 3, podloss.DriverLosses{}, false},
+		"a run fails first after two were suspended":    {failing, 3, 3, podloss.DriverLosses{Suspended: 2, LastSuspended: "other"}, true},
+		"runs have failed twice, and one was suspended": {failing, 3, 3, podloss.DriverLosses{Suspended: 1, LastSuspended: "other"}, false},
+		"a run fails first after submissions had":       {failing, 5, 1, podloss.DriverLosses{}, true},
+		"a run fails that was about to be suspended":    {failing, 2, 2, podloss.DriverLosses{Suspended: 1, LastSuspended: "this"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			app := submitted(tc.state, withPolicy(v1beta2.RestartPolicyOnFailure, 1, 5))
@@ -43,7 +44,7 @@ func TestSuspensionCostsNothing(t *testing.T) {
 	run := submitted(v1beta2.ApplicationStateRunning, suspend)
 	run.Status.SubmissionID = "this"
 	step := Next(Seen{App: run, Now: now})
-	if step.Losses == nil || *step.Losses != (Losses{Suspended: 1, LastSuspended: "this"}) || step.Status.ExecutionAttempts != 1 {
+	if step.Losses == nil || *step.Losses != (podloss.DriverLosses{Suspended: 1, LastSuspended: "this"}) || step.Status.ExecutionAttempts != 1 {
 		t.Errorf("got losses %+v after %d runs", step.Losses, step.Status.ExecutionAttempts)
 	}
 	begun := application(nil)

@@ -2,12 +2,22 @@ import type { Queue } from '../api/client'
 import { type Resource, amount, withUnit } from '../format/amounts'
 import { formatDuration } from '../format/time'
 
+// limitedAncestors returns the ancestors of a queue that limit running jobs or users.
+function limitedAncestors(queue: Queue, queues: Queue[]): string[] {
+  const parent = queues.find((other) => other.name === queue.parent)
+  if (!parent) return []
+  const above = limitedAncestors(parent, queues.filter((other) => other !== parent))
+  return parent.maxRunning || parent.maxPerUser ? [parent.name, ...above] : above
+}
+
 // policiesOf describes a queue's policies for sharing over time, with its past usage of a resource.
-function policiesOf(queue: Queue, resource: Resource): string[] {
+function policiesOf(queue: Queue, queues: Queue[], resource: Resource): string[] {
   const { maxRunning, running = 0, maxPerUser, userTurns, usageHalfLife, pastUsage, budget, idleGPUs } = queue
   const parts: string[] = []
   if (maxRunning) parts.push(`runs ${running} of at most ${maxRunning} ${maxRunning === 1 ? 'job' : 'jobs'}`)
   if (maxPerUser) parts.push(`each user may have ${Object.entries(maxPerUser).map(([name, limit]) => `${name}=${limit}`).join(', ')}`)
+  const above = limitedAncestors(queue, queues)
+  if (above.length > 0) parts.push(`the limits of ${above.join(' and ')} apply`)
   if (userTurns) parts.push('users take turns')
   if (usageHalfLife) parts.push(`past usage ${withUnit(resource, amount(pastUsage?.[resource.key]))} (half-life ${usageHalfLife})`)
   if (idleGPUs) parts.push(`idle GPUs are ${idleGPUs.onlyReports ? 'reported' : 'released'} after ${formatDuration(1000 * idleGPUs.timeoutSeconds)}`)
@@ -17,7 +27,7 @@ function policiesOf(queue: Queue, resource: Resource): string[] {
 }
 
 export function Policies({ queues, resource }: { queues: Queue[]; resource: Resource }) {
-  const rows = queues.map((queue) => ({ name: queue.name, parts: policiesOf(queue, resource) })).filter(({ parts }) => parts.length > 0)
+  const rows = queues.map((queue) => ({ name: queue.name, parts: policiesOf(queue, queues, resource) })).filter(({ parts }) => parts.length > 0)
   if (rows.length === 0) return null
   return (
     <section>
