@@ -20,6 +20,18 @@ type division struct {
 	contended []string
 	// divided holds the resources in flavors that some queue of the tree lists in Deserved or Guarantee.
 	divided map[string]bool
+	// capped caches the queue's own demand under its caps. A step changes only a few of the queues that a division reads.
+	capped cappedDemand
+}
+
+type cappedDemand struct{ used, pending, excess, sum resource.Vector }
+
+// of returns the sum of the usage and of the pending demand without the excess.
+func (c *cappedDemand) of(used, pending, excess resource.Vector) resource.Vector {
+	if !c.used.Equal(used) || !c.pending.Equal(pending) || !c.excess.Equal(excess) {
+		*c = cappedDemand{used, pending, excess, used.Add(pending.Short(excess))}
+	}
+	return c.sum
 }
 
 // SetPending records the resources that a gang waits for, in addition to the resources that its queue is already
@@ -198,10 +210,7 @@ func (t *Tree) sumDemand(n *node, isFull bool) {
 	if isFull = isFull || n.MaxRunning > 0 && n.used.Gangs >= n.MaxRunning; isFull {
 		excess = excess.Max(n.pendingStarts)
 	}
-	if !excess.IsZero() {
-		pending = pending.Short(excess)
-	}
-	n.demand = n.own.Add(pending)
+	n.demand = n.capped.of(n.own, pending, excess)
 	for _, c := range n.children {
 		t.sumDemand(c, isFull)
 		n.demand = n.demand.Add(c.demand)

@@ -3543,6 +3543,7 @@ export interface components {
             starts: boolean;
             verdict?: components["schemas"]["Verdict"];
             warnings?: string[] | null;
+            whyNoEstimate?: string;
         };
         PlannedMember: {
             node: string;
