@@ -23,6 +23,7 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/fakeclient"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/notebook/plan"
@@ -174,3 +175,16 @@ func TestStatusExplainsMissingPod(t *testing.T) {
 type quotaError struct{ text string }
 
 func (e *quotaError) Error() string { return e.text }
+
+func TestTheStatusReportsAStopForIdleGPUs(t *testing.T) {
+	r := newRig(t, interceptor.Funcs{}, v1alpha1.NotebookSpec{NotebookSettings: v1alpha1.NotebookSettings{Image: "lab:1"}})
+	nb := r.settle()
+	nb.Spec.Stopped = true
+	metav1.SetMetaDataAnnotation(&nb.ObjectMeta, bookkeeping.IdleGPUs, `{"job":"u","message":"its GPUs were idle","generation":1}`)
+	if err := r.Client.Update(t.Context(), nb); err != nil {
+		t.Fatal(err)
+	}
+	if nb = r.settle(); nb.Status.Phase != v1alpha1.NotebookStopped || nb.Status.Message != "its GPUs were idle" {
+		t.Errorf("got %+v", nb.Status)
+	}
+}
