@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/benchmarks/badnodes"
 	"muster.sh/muster/benchmarks/colocation"
 	"muster.sh/muster/benchmarks/contender"
+	"muster.sh/muster/benchmarks/evaluate"
 	"muster.sh/muster/benchmarks/fairness"
 	"muster.sh/muster/benchmarks/flavors"
 	"muster.sh/muster/benchmarks/fleet"
@@ -36,13 +37,14 @@ func New() *cobra.Command {
 		Short: "Benchmark schedulers and operators on local clusters",
 		Long: `muster-bench runs the same workload with each scheduler in turn, each time on a
 new cluster with simulated nodes. It measures the schedulers from outside, using
-the API server's audit log and the CPU time of every process.`,
+the API server's audit log and the CPU time of every process.
+
+To replay your own job history without a cluster, see "muster-bench evaluate --help".`,
 		SilenceUsage: true,
 	}
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
-		flavors.NewCommand(),
-		waits.NewMaintenanceCommand(),
+		flavors.NewCommand(), evaluate.NewCommand(), waits.NewMaintenanceCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
 		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand(), badnodes.NewCommand(), sparkjobs.NewCommand())
 	return root

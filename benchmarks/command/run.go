@@ -18,12 +18,15 @@ import (
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/report"
 	"muster.sh/muster/benchmarks/scenario"
+	"muster.sh/muster/benchmarks/trace"
 	"muster.sh/muster/benchmarks/trial"
 )
 
 // runOptions are the flags of run.
 type runOptions struct {
 	scenarios, schedulers []string
+	traces                []string
+	reading               trace.Options
 	rounds, nodes, held   int
 	out                   string
 	timeout               time.Duration
@@ -50,6 +53,8 @@ A failed run is repeated only if --timeout is longer than before.`,
 	f := c.Flags()
 	f.StringSliceVar(&o.scenarios, "scenario", nil, "scenario name or name prefix; repeat or separate by commas (default: all scenarios "+
 		"with at most 2,000 pods)")
+	f.StringArrayVar(&o.traces, "trace", nil, `file or generated workload to run as a trace scenario, as for "waits"`)
+	o.reading.AddFlags(f)
 	f.StringSliceVar(&o.schedulers, "scheduler", nil, "scheduler; repeat or separate by commas (default: all whose binaries are available)")
 	f.IntVar(&o.rounds, "rounds", 3, "number of times that each scheduler runs each scenario")
 	f.IntVar(&o.nodes, "nodes", 0, "number of nodes (default: the scenario's)")
@@ -65,7 +70,7 @@ A failed run is repeated only if --timeout is longer than before.`,
 
 // runs returns the runs in execution order. It prints the scenarios that a scheduler in --scheduler cannot run.
 func (o *runOptions) runs(out io.Writer) ([]trial.Trial, error) {
-	scenarios, err := o.chosenScenarios()
+	scenarios, err := o.chosenScenarios(out)
 	if err != nil {
 		return nil, err
 	}
@@ -116,9 +121,9 @@ func (o *runOptions) chosenSchedulers() ([]contender.Contender, error) {
 	return chosen, nil
 }
 
-func (o *runOptions) chosenScenarios() ([]scenario.Scenario, error) {
+func (o *runOptions) chosenScenarios(out io.Writer) ([]scenario.Scenario, error) {
 	chosen := scenario.Small()
-	if len(o.scenarios) > 0 {
+	if len(o.scenarios)+len(o.traces) > 0 {
 		chosen = nil
 		for _, name := range o.scenarios {
 			named := scenariosNamed(name)
@@ -127,6 +132,16 @@ func (o *runOptions) chosenScenarios() ([]scenario.Scenario, error) {
 			}
 			chosen = append(chosen, named...)
 		}
+	}
+	for _, name := range o.traces {
+		both, notes, err := scenario.OfSource(scenario.Source{Name: name, Options: o.reading})
+		if err != nil {
+			return nil, fmt.Errorf("--trace: %w", err)
+		}
+		for _, note := range notes {
+			fmt.Fprintf(out, "%s: %s\n", name, note)
+		}
+		chosen = append(chosen, both...)
 	}
 	for i := range chosen {
 		if o.nodes > 0 {

@@ -12,6 +12,7 @@ import (
 
 	"gonum.org/v1/plot"
 
+	"muster.sh/muster/benchmarks/chart"
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/benchmarks/trial"
@@ -127,7 +128,7 @@ func drawing(p *plot.Plot, dir, name string) (template.HTML, error) {
 	if p == nil {
 		return "", nil
 	}
-	element, err := svg(p)
+	element, err := chart.SVG(p)
 	if err != nil {
 		return "", err
 	}

@@ -1,34 +1,19 @@
 package report
 
 import (
-	"bytes"
 	"fmt"
-	"image/color"
 	"path/filepath"
 	"strings"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
-	"gonum.org/v1/plot/vg/vgsvg"
 
+	"muster.sh/muster/benchmarks/chart"
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/benchmarks/trial"
 )
-
-const (
-	plotWidth  = 18 * vg.Centimeter
-	plotHeight = 9 * vg.Centimeter
-)
-
-// colors is a palette that is safe for red-green color blindness (Okabe and Ito, 2008).
-var colors = []color.RGBA{
-	{0x00, 0x72, 0xb2, 0xff}, {0xd5, 0x5e, 0x00, 0xff}, {0x00, 0x9e, 0x73, 0xff}, {0xcc, 0x79, 0xa7, 0xff},
-	{0xe6, 0x9f, 0x00, 0xff}, {0x56, 0xb4, 0xe9, 0xff}, {0xb0, 0xa0, 0x00, 0xff}, {0x66, 0x66, 0x66, 0xff},
-	{0x88, 0x22, 0x55, 0xff},
-}
 
 // curves plots the number of bound pods over time, using each scheduler's median round.
 func curves(s scenario.Scenario, results []trial.Result) (*plot.Plot, error) {
@@ -44,22 +29,22 @@ func latencies(s scenario.Scenario, results []trial.Result) (*plot.Plot, error) 
 	return p.Plot, err
 }
 
-// chart is a plot with a line for each scheduler.
-type chart struct{ *plot.Plot }
+// lineChart is a plot with a line for each scheduler.
+type lineChart struct{ *plot.Plot }
 
-func newPlot(title, x, y string) chart {
+func newPlot(title, x, y string) lineChart {
 	p := plot.New()
 	p.Title.Text = title
 	p.X.Label.Text, p.Y.Label.Text = x, y
 	p.X.Min, p.Y.Min = 0, 0
 	// Put the legend labels to the right of their lines, so that the labels still fit in a wider font.
-	p.Legend.Left, p.Legend.XOffs = true, plotWidth*3/5
+	p.Legend.Left, p.Legend.XOffs = true, chart.Width*3/5
 	p.Add(plotter.NewGrid())
-	return chart{p}
+	return lineChart{p}
 }
 
 // lines draws a step function for each scheduler. The values must be sorted.
-func (c chart) lines(s scenario.Scenario, results []trial.Result, values func(trial.Result) []float64) error {
+func (c lineChart) lines(s scenario.Scenario, results []trial.Result, values func(trial.Result) []float64) error {
 	for i, scheduler := range contender.All(contender.Folders{}) {
 		r, ok := medianRound(s, scheduler.Name, results)
 		if !ok {
@@ -77,12 +62,12 @@ func (c chart) lines(s scenario.Scenario, results []trial.Result, values func(tr
 }
 
 // line draws the line of the i-th scheduler.
-func (c chart) line(i int, name string, points plotter.XYs) error {
+func (c lineChart) line(i int, name string, points plotter.XYs) error {
 	line, err := plotter.NewLine(points)
 	if err != nil {
 		return fmt.Errorf("draw %s: %w", name, err)
 	}
-	line.Color, line.Width = colors[i%len(colors)], vg.Points(1.5)
+	line.Color, line.Width = chart.Color(i), vg.Points(1.5)
 	c.Add(line)
 	c.Legend.Add(name, line)
 	return nil
@@ -112,20 +97,7 @@ func medianRound(s scenario.Scenario, name string, results []trial.Result) (tria
 
 func abs(x float64) float64 { return max(x, -x) }
 
-// svg renders a plot as an inline SVG element.
-func svg(p *plot.Plot) (string, error) {
-	canvas := vgsvg.New(plotWidth, plotHeight)
-	p.Draw(draw.New(canvas))
-	var out bytes.Buffer
-	if _, err := canvas.WriteTo(&out); err != nil {
-		return "", err
-	}
-	// Strip the XML prolog, which is not allowed in HTML.
-	text := out.String()
-	return text[max(strings.Index(text, "<svg"), 0):], nil
-}
-
 // writePNG writes a plot as a PNG file.
 func writePNG(p *plot.Plot, dir, name string) error {
-	return p.Save(plotWidth, plotHeight, filepath.Join(dir, strings.ReplaceAll(name, "/", "-")+".png"))
+	return p.Save(chart.Width, chart.Height, filepath.Join(dir, strings.ReplaceAll(name, "/", "-")+".png"))
 }

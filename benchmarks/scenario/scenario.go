@@ -53,6 +53,8 @@ type Scenario struct {
 	Seconds int `json:"seconds,omitempty"`
 	// Declared is true if gangs report their expected run times to the scheduler. It applies only to Trace scenarios.
 	Declared bool `json:"declared,omitempty"`
+	// Source names the jobs of a Trace scenario that is not built in.
+	Source Source `json:"source,omitzero"`
 }
 
 // Pods returns the total number of pods to bind.

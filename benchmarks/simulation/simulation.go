@@ -23,13 +23,15 @@ const (
 
 // Job is a simulated gang. An evicted job restarts from the beginning or from its last checkpoint.
 type Job struct {
-	Queue string
-	Pods  int
-	GPUs  int // per pod
+	Queue, User string
+	Pods        int
+	GPUs        int // per pod
 	// Request is each pod's resource request. Defaults to one CPU, 4 GiB and the job's GPUs.
 	Request resource.Vector
 	// Nodes, if set, lists the only nodes on which the job can run.
 	Nodes []string
+	// Affinity, if set, selects those nodes by their labels.
+	Affinity gang.Term
 	// Runs is the job's runtime. If Forever is true, the job runs until it is stopped.
 	Runs    time.Duration
 	Forever bool
@@ -279,7 +281,8 @@ func (s *Simulation) Submit(j *Job) {
 	s.jobs[j.id], j.Submitted = j, s.Now
 	s.Tell(core.GangSet{Gang: gang.Gang{
 		ID: j.id, Owner: gang.Object{Kind: "PodGroup", Namespace: "default", Name: name, UID: name},
-		Queue: j.Queue, Created: s.Now, MinMember: j.Pods, Runtime: j.Declares, Application: j.Application, RunsForever: j.Forever,
+		Queue: j.Queue, User: j.User, Created: s.Now, MinMember: j.Pods,
+		Runtime: j.Declares, Application: j.Application, RunsForever: j.Forever,
 	}})
 	s.createPods(j)
 }
@@ -309,9 +312,17 @@ func (s *Simulation) createPod(j *Job, k int, name string) {
 	m := &core.Member{ID: gang.PodID(name), Name: name, Gang: j.id, Shape: gang.Shape{Request: request}, Created: s.Now, Priority: j.Priority}
 	if j.Nodes != nil {
 		m.Shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: j.Nodes}}}
+	} else if j.Affinity != nil {
+		m.Shape.Affinity = []gang.Term{j.Affinity}
 	}
 	s.members[m.ID], j.members[k] = m, m.ID
 	s.Tell(s.podSet(m, "", false))
+}
+
+// Verdict returns the scheduler's reason for the state of a job.
+func (s *Simulation) Verdict(j *Job) gang.Verdict {
+	r, _ := s.machine.Record(j.id)
+	return r.Verdict
 }
 
 // Stop stops a job, even if it has not finished.

@@ -1,10 +1,24 @@
 package trace
 
 import (
+	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
+
+// generators holds the generated workloads. In the first three, large jobs are shorter than small jobs, equally long, or longer.
+var generators = map[string]func() []Job{
+	"large-short": func() []Job { return Generate(1, generatedPeriod, -0.5) },
+	"independent": func() []Job { return Generate(1, generatedPeriod, 0) },
+	"large-long":  func() []Job { return Generate(1, generatedPeriod, 0.5) },
+}
+
+const generatedPeriod = 14 * 7 * day
+
+// Names returns the names of the embedded traces and the generated workloads.
+func Names() []string { return append(Clusters(), slices.Sorted(maps.Keys(generators))...) }
 
 // Generate returns jobs with 1 to 32 GPUs, Poisson arrivals and log-normal runtimes. The median runtime is three hours for
 // eight GPUs, and is proportional to the number of GPUs raised to the given exponent.

@@ -1,31 +1,85 @@
-// Package trace provides job traces of real clusters, and compresses weeks of a trace into minutes.
+// Package trace reads the job histories of real clusters, and compresses weeks of a history into minutes.
 package trace
 
 import (
 	"embed"
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
-	"math"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"muster.sh/muster/internal/input/userfile"
 )
 
-// Job is a training job.
+// Job is a job of a history.
 type Job struct {
 	// At is the arrival time, relative to the first job.
-	At   time.Duration
-	GPUs int
-	// Runs is how long the job runs after its GPUs are allocated.
-	Runs time.Duration
-	// Model is the model that the job trains.
-	Model string
+	At time.Duration
+	// GPUs, MilliCPU and Memory are the totals of all pods. Pods is zero if it is unknown.
+	GPUs, Pods       int
+	MilliCPU, Memory int64
+	// Runs is how long the job runs after its start. Declared is the runtime or time limit that its user gave, or zero.
+	Runs, Declared time.Duration
+	// Waited is the observed wait, if History.HasWaits is true.
+	Waited time.Duration
+	// Model is the name that the job shares with its earlier runs, such as the model that it trains.
+	Model                  string
+	Queue, User, Partition string
+}
+
+// History is the content of a file.
+type History struct {
+	// Jobs is sorted by arrival, and is not empty.
+	Jobs []Job
+	// Began is the arrival of the first job, or zero if the file has only relative times.
+	Began    time.Time
+	HasWaits bool
+	// Skipped counts the rows that gave no job, and Adjusted the jobs that differ from their rows.
+	Skipped, Adjusted Tally
+	// Unused lists the columns that were not read.
+	Unused []string
+}
+
+// Count is the number of rows or jobs with the same reason.
+type Count struct {
+	Reason string
+	N      int
+	// Example describes the first of them, and can be empty.
+	Example string
+}
+
+// Tally counts rows or jobs by reason.
+type Tally []Count
+
+// Add counts one row or job.
+func (t *Tally) Add(reason, example string) {
+	if i := slices.IndexFunc(*t, func(c Count) bool { return c.Reason == reason }); i >= 0 {
+		(*t)[i].N++
+	} else {
+		*t = append(*t, Count{reason, 1, example})
+	}
+}
+
+// Lines describes each count. The text must have a verb for a noun such as "2 rows".
+func (t Tally) Lines(format, noun string) (lines []string) {
+	for _, c := range t {
+		counted := fmt.Sprint(c.N, " ", noun)
+		if c.N > 1 {
+			counted += "s"
+		}
+		line := fmt.Sprintf(format, counted) + ": " + c.Reason
+		if c.Example != "" {
+			line += " (" + c.Example + ")"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// Notes describes the skipped rows and the adjusted jobs.
+func (h *History) Notes() []string {
+	return slices.Concat(h.Skipped.Lines("skipped %s", "row"), h.Adjusted.Lines("adjusted %s", "job"))
 }
 
 //go:embed philly/*.csv
@@ -34,75 +88,62 @@ var philly embed.FS
 // Clusters returns the virtual clusters of Microsoft's Philly trace that are embedded.
 func Clusters() []string { return []string{"e13805", "2869ce"} }
 
-// Of returns the jobs of a cluster in arrival order.
+// Of returns the jobs of an embedded cluster in arrival order.
 func Of(cluster string) ([]Job, error) {
-	file, err := philly.Open("philly/" + cluster + ".csv")
+	text, err := philly.ReadFile("philly/" + cluster + ".csv")
 	if err != nil {
 		return nil, fmt.Errorf("unknown trace %q: use one of %v", cluster, Clusters())
 	}
-	defer file.Close()
-	return Read(file)
+	h, err := Read(text, Options{})
+	if err != nil {
+		return nil, err
+	}
+	return h.Jobs, nil
+}
+
+// ReadFile reads a history from a file.
+func ReadFile(path string, o Options) (*History, error) {
+	text, err := userfile.ReadText(path)
+	if err != nil {
+		return nil, err
+	}
+	h, err := Read(text, o)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return h, nil
 }
 
 // maxGPUs limits the size of a job, because a replay needs a cluster that fits the job.
 const maxGPUs = 16_384
 
-var columns = []string{"arrival_s", "gpus", "duration_s", "model"}
-
-// Read parses jobs from CSV with a header line.
-func Read(from io.Reader) ([]Job, error) {
-	r := csv.NewReader(transform.NewReader(from, unicode.BOMOverride(transform.Nop)))
-	r.FieldsPerRecord = -1 // read checks the number, after empty rows are skipped
-	head, err := r.Read()
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, err // the error includes the line number
+// Load returns the GPU jobs of an embedded trace, a generated workload or a file.
+func Load(name string, o Options) (*History, error) {
+	if generate := generators[name]; generate != nil {
+		return &History{Jobs: generate()}, nil
 	}
-	if !slices.EqualFunc(head, columns, func(a, b string) bool { return strings.EqualFold(strings.TrimSpace(a), b) }) {
-		return nil, fmt.Errorf("the first line is %q; it must be %q, with commas between the columns",
-			strings.Join(head, ","), strings.Join(columns, ","))
+	if slices.Contains(Clusters(), name) {
+		jobs, err := Of(name)
+		return &History{Jobs: jobs}, err
 	}
-	var jobs []Job
-	for {
-		row, err := r.Read()
-		if errors.Is(err, io.EOF) {
-			return jobs, nil
+	if !strings.ContainsAny(name, "./"+string(filepath.Separator)) {
+		return nil, fmt.Errorf("unknown trace %q: use %s, or the path of a file", name, strings.Join(Names(), ", "))
+	}
+	h, err := ReadFile(name, o)
+	if err != nil {
+		return nil, err
+	}
+	h.Jobs = slices.DeleteFunc(h.Jobs, func(j Job) bool {
+		switch {
+		case j.GPUs == 0:
+			h.Skipped.Add("the job has no GPUs", "")
+		case j.GPUs > maxGPUs:
+			h.Skipped.Add(fmt.Sprintf("the job has more than %d GPUs", maxGPUs), "")
 		}
-		if err != nil {
-			return nil, err // the error includes the line number
-		}
-		if strings.TrimSpace(strings.Join(row, "")) == "" { // spreadsheets save empty rows
-			continue
-		}
-		job, err := read(row)
-		if n := len(jobs); err == nil && n > 0 && job.At < jobs[n-1].At {
-			err = fmt.Errorf("the job arrived before the previous job; sort the lines by %s", columns[0])
-		}
-		if err != nil {
-			line, _ := r.FieldPos(0)
-			return nil, fmt.Errorf("line %d: %w", line, err)
-		}
-		jobs = append(jobs, job)
+		return j.GPUs == 0 || j.GPUs > maxGPUs
+	})
+	if len(h.Jobs) == 0 {
+		return nil, fmt.Errorf("%s has no jobs with GPUs: %s", name, strings.Join(h.Notes(), "; "))
 	}
-}
-
-// read parses one CSV record.
-func read(row []string) (Job, error) {
-	if len(row) != len(columns) {
-		return Job{}, fmt.Errorf("%d values do not match the columns %s", len(row), strings.Join(columns, ","))
-	}
-	var numbers [3]int64
-	for i, least := range []int64{0, 1, 1} {
-		n, err := strconv.ParseInt(strings.TrimSpace(row[i]), 10, 32)
-		if err != nil || n < least {
-			return Job{}, fmt.Errorf("%s is %q; it must be an integer from %d to %d", columns[i], row[i], least, math.MaxInt32)
-		}
-		numbers[i] = n
-	}
-	job := Job{
-		At: time.Duration(numbers[0]) * time.Second, GPUs: int(numbers[1]), Runs: time.Duration(numbers[2]) * time.Second, Model: row[3],
-	}
-	if job.GPUs > maxGPUs {
-		return Job{}, fmt.Errorf("gpus is %d; it must be at most %d", job.GPUs, maxGPUs)
-	}
-	return job, nil
+	return h, nil
 }

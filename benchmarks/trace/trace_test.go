@@ -1,38 +1,175 @@
 package trace
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 )
 
-const head = "arrival_s,gpus,duration_s,model\n"
+// sacct has the format of "sacct --parsable2", with a held job, a step, a cancelled job and a running job.
+const sacct = `JobID|JobName|Account|User|Partition|Submit|Eligible|Start|End|Timelimit|AllocTRES|State
+7|"a" b|nlp|ann|gpu|2030-01-31T08:00:00|2030-01-31T09:00:00|2030-01-31T09:10:00|2030-01-31T10:10:00|1-02:00:00|` +
+	`billing=2K,cpu=2K,gres/gpu:a100=12,gres/gpu=12,mem=1.50T,node=2|COMPLETED
+7.batch|batch|nlp||gpu|2030-01-31T09:10:00|2030-01-31T09:10:00|2030-01-31T09:10:00|2030-01-31T10:10:00||cpu=8,node=1|COMPLETED
+8|b|nlp|ann|gpu|2030-01-31T09:00:00|Unknown|None|2030-01-31T09:05:00|Partition_Limit||CANCELLED by 1000
+9_1|c|web|bob|cpu|2030-01-31T09:30:00|2030-01-31T09:30:00|2030-01-31T09:30:00|Unknown|UNLIMITED|cpu=1,gres/gpu:t4=1,mem=500M,node=1|RUNNING
+`
 
-func TestJobsAreReadInTheirOrder(t *testing.T) {
-	got, err := Read(strings.NewReader(head + "0,8,225343,Transformer\n30, 1, 2,ResNet-18\r\n30,32,1,\"A, B\"\n,,,\n"))
-	want := []Job{{At: 0, GPUs: 8, Runs: 225343 * time.Second, Model: "Transformer"}, {At: 30 * time.Second, GPUs: 1, Runs: 2 * time.Second, Model: "ResNet-18"}, {At: 30 * time.Second, GPUs: 32, Runs: time.Second, Model: "A, B"}}
-	if err != nil || !slices.Equal(got, want) {
-		t.Errorf("read %v, %v", got, err)
+func read(t *testing.T, text string, o Options) *History {
+	t.Helper()
+	h, err := Read([]byte(text), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func TestTheOutputOfSacctIsRead(t *testing.T) {
+	want := []Job{
+		{
+			GPUs: 12, Pods: 2, MilliCPU: 2048_000, Memory: 3 << 39, Runs: time.Hour, Declared: 26 * time.Hour, Waited: 10 * time.Minute,
+			Model: `"a" b`, Queue: "nlp", User: "ann", Partition: "gpu",
+		},
+		{
+			At: 30 * time.Minute, GPUs: 1, Pods: 1, MilliCPU: 1000, Memory: 500 << 20, Runs: 40 * time.Minute,
+			Model: "c", Queue: "web", User: "bob", Partition: "cpu",
+		},
+	}
+	aligned := ""
+	for i, line := range strings.Split(strings.TrimSpace(sacct), "\n") {
+		for cell := range strings.SplitSeq(line, "|") {
+			aligned += fmt.Sprintf("%70s ", cell)
+		}
+		if aligned += "\n"; i == 0 {
+			aligned += strings.Repeat(strings.Repeat("-", 70)+" ", 12) + "\n"
+		}
+	}
+	for name, text := range map[string]string{"parsable2": sacct, "parsable": strings.ReplaceAll(sacct, "\n", "|\n"), "aligned": aligned} {
+		h := read(t, text, Options{})
+		if !slices.Equal(h.Jobs, want) || len(h.Skipped) != 2 || len(h.Adjusted) != 1 || !slices.Equal(h.Unused, []string{"State"}) {
+			t.Errorf("%s: got %+v", name, h)
+		}
 	}
 }
 
-func TestParseErrorsNameTheLine(t *testing.T) {
-	for name, c := range map[string]struct{ text, want string }{
-		"empty":             {"", `the first line is ""; it must be "arrival_s,`},
-		"other columns":     {"gpus,arrival_s,duration_s,model\n", `the first line is "gpus,arrival_s,`},
-		"semicolons":        {"arrival_s;gpus;duration_s;model\n", "with commas between the columns"},
-		"no number":         {head + "0,1,1,m\n1,two,1,m\n", `line 3: gpus is "two"; it must be an integer from 1 to 2147483647`},
-		"no GPU":            {head + "0,0,1,m\n", "line 2: gpus"},
-		"no time":           {head + "0,1,0,m\n", "line 2: duration_s"},
-		"before the first":  {head + "-1,1,1,m\n", "line 2: arrival_s"},
-		"in fractions":      {head + "1.5,1,1,m\n", "line 2: arrival_s"},
-		"out of range":      {head + "0,1,99999999999,m\n", "line 2: duration_s"},
-		"out of order":      {head + "5,1,1,m\n4,1,1,m\n", "line 3: the job arrived before"},
-		"a column too many": {head + "0,1,1,m,x\n", "line 2"},
+func TestPagesOfTheHTTPAPIAreRead(t *testing.T) {
+	const page = `{"items":[{"id":"a","effectiveQueue":"nlp","pods":2,"requests":{"cpu":"1500m","memory":"2Gi","amd.com/gpu":"4"},
+		"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z","finished":"2030-01-31T08:03:00Z"}],"next":"x"}`
+	h := read(t, page+"\n"+page+`{"items":[{"namespace":"n","name":"waits","created":"2030-01-31T08:00:00Z"}]}`, Options{})
+	want := Job{GPUs: 4, Pods: 2, MilliCPU: 1500, Memory: 2 << 30, Runs: 2 * time.Minute, Waited: time.Minute, Queue: "nlp"}
+	if !slices.Equal(h.Jobs, []Job{want}) || !slices.Equal(h.Notes(), []string{"skipped 1 row: the job has not started (n/waits)"}) {
+		t.Errorf("got %+v", h)
+	}
+}
+
+func TestEveryFormOfATableGivesTheSameJobs(t *testing.T) {
+	layouts := []string{
+		time.RFC3339, time.DateTime, "2006/01/02 15:04:05", "02.01.2006 15:04:05", "02/01/2006 15:04:05", "1/2/06 3:04:05 PM",
+		"2006-01-02 15:04:05.000000-07", "Jan 2, 2006 3:04:05 pm", "2-Jan-2006 15:04:05", time.ANSIC, "seconds", "milliseconds",
+	}
+	began := time.Date(2030, 1, 31, 8, 0, 0, 0, time.UTC)
+	rapid.Check(t, func(t *rapid.T) {
+		layout, comma := rapid.SampledFrom(layouts).Draw(t, "layout"), rapid.SampledFrom([]string{",", ";", "\t", ", "}).Draw(t, "comma")
+		format := func(after time.Duration) string {
+			at := began.Add(after)
+			if number, has := map[string]int64{"seconds": at.Unix(), "milliseconds": at.UnixMilli()}[layout]; has {
+				return fmt.Sprint(number)
+			}
+			return `"` + at.Format(layout) + `"`
+		}
+		order, rows := rapid.Permutation([]int{0, 1, 2, 3, 4}).Draw(t, "columns"), []string{}
+		line := func(cells ...string) string {
+			ordered := make([]string, len(cells))
+			for i, n := range order {
+				ordered[i] = cells[n]
+			}
+			return strings.Join(ordered, comma) + "\n" + rapid.SampledFrom([]string{"", "\n", comma + comma + "\n"}).Draw(t, "gap")
+		}
+		minutes := func(what string) time.Duration {
+			return time.Duration(rapid.IntRange(1, 5000).Draw(t, what)) * time.Minute
+		}
+		var want []Job
+		for at := time.Duration(0); len(want) < 3; at += minutes("interval") {
+			j := Job{At: at, GPUs: rapid.IntRange(1, 2000).Draw(t, "gpus"), Waited: minutes("wait"), Runs: minutes("runtime"), Queue: "a, b"}
+			want = append(want, j)
+			rows = append(rows, line(format(at), format(at+j.Waited), format(at+j.Waited+j.Runs), fmt.Sprint(j.GPUs), `"a, b"`))
+		}
+		text := rapid.SampledFrom([]string{"", "Jobs of January\n\n", "sep=;\n"}).Draw(t, "title") +
+			line("Submit Time", "START", "end_time", "GPUs", "Queue") + strings.Join(rapid.Permutation(rows).Draw(t, "rows"), "")
+		if h, err := Read([]byte(text), Options{}); err != nil || !slices.Equal(h.Jobs, want) || h.Notes() != nil || !h.Began.Equal(began) {
+			t.Fatalf("got %+v and %v from\n%s", h, err, text)
+		}
+	})
+}
+
+func TestAFaultyRowIsCountedWithItsReason(t *testing.T) {
+	const valid = "submit,start,end,gpus,memory\n1,2,3,1,1Gi\n"
+	for row, want := range map[string]string{
+		"1,2,3,two,1Gi":    `gpus is not a number (line 3: "two")`,
+		"1,2,3,-1,1Gi":     "gpus is not a number",
+		"1,2,3,1e99,1Gi":   "gpus is not a number",
+		"1,2,3,1,16":       "memory is not a size",
+		"soon,2,3,1,1Gi":   "submit is not a time",
+		"2,1,3,1,1Gi":      "out of order",
+		"1,,,1,1Gi":        "has not started",
+		"1,2,3,0,1Gi":      "neither GPUs nor CPUs",
+		"1,2,3,1,1Gi,x":    "more values than the header",
+		`1,2,3,1,1"Gi`:     "a quote is misplaced (line 3)",
+		"2030-01+,2,3,1,0": "submit is cut off",
 	} {
-		if _, err := Read(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		if h := read(t, valid+row, Options{}); len(h.Jobs) != 1 || len(h.Notes()) != 1 || !strings.Contains(h.Notes()[0], want) {
+			t.Errorf("%s: got %q, want %q", row, h.Notes(), want)
+		}
+	}
+}
+
+func TestAFileThatCouldBeMisreadIsRefused(t *testing.T) {
+	const head = "submit,duration,gpus\n"
+	for text, want := range map[string]string{
+		"":                                   "no line names the columns",
+		"submit;gpus\n1;1":                   "lacks the columns start and end, or a column duration",
+		head:                                 "has no jobs",
+		head + "1,1,x":                       "skipped 1 row: gpus is not a number",
+		head + "01/02/2030 08:00,1,1":        "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
+		head + "47000.25,1,1":                "day numbers of a spreadsheet",
+		head + "1,1,1\n2030-01-31,1,1":       "remove the rows with wrong dates",
+		head + "1,1,1\n\"2,1,1\n3,1,1\n":     "line 3 has a quote that is not closed",
+		`{"items":[{"kind":"Job"}]}`:         "use the responses of GET /v1/jobs",
+		"submit;duration;gpus\n1;1.200;1\n ": "duration is not a duration",
+	} {
+		if _, err := Read([]byte(text), Options{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestOptionsSettleTheOrderOfDatesAndTheTimeZone(t *testing.T) {
+	// The clocks in Paris skip an hour in the night to 31 March 2030.
+	h := read(t, "submit,start,end,gpus\n01/03/2030 0:00,01/03/2030 0:00,01/04/2030 0:00,1", Options{"dmy", "Europe/Paris"})
+	if want := 31*day - time.Hour; h.Jobs[0].Runs != want {
+		t.Errorf("got %s, want %s", h.Jobs[0].Runs, want)
+	}
+}
+
+func TestADamagedFileGivesValidJobsOrAnError(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 5000 {
+		const noise = "0123456789,;|\t\n\"-:./=+ KT{"
+		text := []byte(sacct)
+		for range 1 + random.IntN(6) {
+			text[random.IntN(len(text))] = noise[random.IntN(len(noise))]
+		}
+		h, err := Read(text, Options{})
+		isInvalid := func(j Job) bool {
+			return j.Runs <= 0 || min(int64(j.At), int64(j.Waited), int64(j.Declared), int64(j.GPUs), int64(j.Pods), j.MilliCPU, j.Memory) < 0
+		}
+		if err == nil && (len(h.Jobs) == 0 || slices.ContainsFunc(h.Jobs, isInvalid)) {
+			t.Fatalf("got %+v from\n%s", h, text)
 		}
 	}
 }
@@ -45,7 +182,7 @@ func TestTheTracesAreWhole(t *testing.T) {
 			t.Errorf("%s has %d jobs, %v; want %d", cluster, len(got), err, jobs[cluster])
 		}
 	}
-	if _, err := Of("no-such"); err == nil || !strings.Contains(err.Error(), "e13805") {
+	if _, err := Load("no-such", Options{}); err == nil || !strings.Contains(err.Error(), "e13805") {
 		t.Errorf("an unknown cluster: %v", err)
 	}
 }

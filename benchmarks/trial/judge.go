@@ -32,6 +32,7 @@ func (m *measured) judge() error {
 		m.judgeContest(withoutPlaceholders(timeline), gangs)
 	case scenario.Trace:
 		m.judgeReplay(withoutPlaceholders(timeline), gangs)
+		return m.writeHistory(gangs)
 	default:
 		m.writes(verdict.Writes)
 	}

@@ -1,6 +1,9 @@
 package trial
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -78,4 +81,24 @@ func waits(gangs []audit.GangTimes, end time.Time) Waits {
 		w.Mean, w.Distribution = sum/float64(len(seconds)), distribution(seconds)
 	}
 	return w
+}
+
+// writeHistory writes the gangs that have ended as a CSV file, which "muster-bench evaluate" can replay.
+func (m *measured) writeHistory(gangs []audit.Gang) error {
+	arrivals := map[string]scenario.Arrival{}
+	for _, a := range m.Scenario.Arrivals() {
+		arrivals[a.Name] = a
+	}
+	text := []byte("submit,start,end,pods,gpus,time_limit\n")
+	format := func(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+	for _, t := range audit.Times(gangs) {
+		if a := arrivals[t.Gang.Name]; !t.MinBound.IsZero() && !t.Ended.IsZero() {
+			text = fmt.Appendf(text, "%s,%s,%s,%d,%d,%g\n", format(t.Whole), format(t.MinBound), format(t.Ended),
+				a.Size, a.Size*a.GPUs, a.Says.Seconds())
+		}
+	}
+	if err := os.MkdirAll(m.Logs, 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(m.Logs, m.Name()+".csv"), text, 0o600)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -27,6 +29,7 @@ const (
 // NewCommand returns the command that replays traces.
 func NewCommand() *cobra.Command {
 	speed, options, traces := 60.0, simulation.Options(), trace.Clusters()
+	var reading trace.Options
 	c := &cobra.Command{
 		Use:   "waits",
 		Short: "Replay job traces of real clusters in memory and report wait times",
@@ -50,19 +53,15 @@ The printed waits are accelerated like the jobs. To turn this off, use --speed 1
 			case options.ForecastGrace < 0:
 				return errors.New("--grace: must not be below 0")
 			}
-			var workloads []workload
-			for _, name := range traces {
-				w, err := loadWorkload(name)
-				if err != nil {
-					return err
-				}
-				workloads = append(workloads, w)
+			workloads, err := loadWorkloads(traces, reading)
+			if err != nil {
+				return err
 			}
 			return write(c.Context(), c.OutOrStdout(), c.ErrOrStderr(), workloads, speed, options)
 		},
 	}
-	c.Flags().StringSliceVar(&traces, "trace", traces, "embedded traces, generated workloads (large-short, independent, large-long), "+
-		"or .csv files with the columns arrival_s, gpus, duration_s and model")
+	c.Flags().StringSliceVar(&traces, "trace", traces, strings.Join(trace.Names(), ", ")+`, or files as for "evaluate"`)
+	reading.AddFlags(c.Flags())
 	c.Flags().Float64Var(&speed, "speed", speed, "factor by which arrivals and runtimes are accelerated")
 	c.Flags().DurationVar(&options.ForecastGrace, "grace", options.ForecastGrace, "how long a gang that was backfilled on a predicted "+
 		"runtime may delay the first waiting gang")
@@ -76,11 +75,14 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 	fmt.Fprintln(w, "trace\tjobs declare\tmean\tmedian\tp99\tlarge gangs\twindows\tnodes\t")
 	for _, workload := range workloads {
 		fmt.Fprintf(progress, "replaying %s\n", workload.name)
-		replayed := windows(workload.jobs, speed)
+		replayed := windows(workload.Jobs, speed)
 		sizes := clusterSizes(replayed, speed)
 		for _, hint := range []Hint{Nothing, Model, Runtime} {
-			fmt.Fprintf(w, "%s\t%s\t", workload.name, hint)
 			waits := measure(ctx, replayed, speed, hint, options)
+			if ctx.Err() != nil { // The finished rows are still printed.
+				return errors.Join(w.Flush(), context.Cause(ctx))
+			}
+			fmt.Fprintf(w, "%s\t%s\t", workload.name, hint)
 			for _, d := range []time.Duration{mean(waits.All), meter.Quantile(waits.All, .5), meter.Quantile(waits.All, .99)} {
 				fmt.Fprintf(w, "%s\t", d.Round(resolution))
 			}
@@ -90,9 +92,6 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 				fmt.Fprintf(w, "%s\t", mean(waits.Large).Round(resolution))
 			}
 			fmt.Fprintf(w, "%d\t%s\t\n", len(replayed), sizes)
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
 		}
 	}
 	fmt.Fprintln(w, "The weeks of each six-week window are overlaid, so jobs of different weeks compete.")
@@ -100,7 +99,7 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 		fmt.Fprintf(w, "Jobs and waits are accelerated by a factor of %g. To turn this off, use --speed 1.\n", speed)
 	}
 	for _, workload := range workloads {
-		for _, note := range adjustments(workload.jobs, speed) {
+		for _, note := range slices.Concat(workload.Notes(), adjustments(workload.Jobs, speed)) {
 			fmt.Fprintf(w, "%s: %s\n", workload.name, note)
 		}
 	}

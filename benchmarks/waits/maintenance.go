@@ -33,12 +33,12 @@ Draining evicts the jobs at the start. With a notice, jobs save their work in on
 		RunE: func(c *cobra.Command, _ []string) error {
 			out := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', tabwriter.AlignRight)
 			fmt.Fprintln(out, "trace\tnodes\tcordon\tdrain\twindow\tratio\twindow with notice\tratio\t")
-			for _, name := range traces {
-				w, err := loadWorkload(name)
-				if err != nil {
-					return err
-				}
-				fmt.Fprintf(c.ErrOrStderr(), "replaying %s\n", name)
+			workloads, err := loadWorkloads(traces, trace.Options{})
+			if err != nil {
+				return err
+			}
+			for _, w := range workloads {
+				fmt.Fprintf(c.ErrOrStderr(), "replaying %s\n", w.name)
 				compareMaintenance(c.Context(), out, &w)
 			}
 			if err := context.Cause(c.Context()); err != nil {
@@ -54,7 +54,7 @@ Draining evicts the jobs at the start. With a notice, jobs save their work in on
 func compareMaintenance(ctx context.Context, out io.Writer, w *workload) {
 	for _, part := range []int{4, 2, 1} {
 		var sum waste
-		for _, jobs := range windows(w.jobs, 1) {
+		for _, jobs := range windows(w.Jobs, 1) {
 			if ctx.Err() == nil {
 				all := nodes(jobs, 1)
 				sum.add(measureWaste(jobs, all, all/part))

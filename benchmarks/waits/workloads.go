@@ -1,45 +1,28 @@
 package waits
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 
 	"muster.sh/muster/benchmarks/trace"
 )
 
 type workload struct {
 	name string
-	jobs []trace.Job
+	*trace.History
 }
 
-// exponents holds the generated workloads, in which large jobs are shorter than small jobs, equally long, or longer.
-var exponents = map[string]float64{"large-short": -0.5, "independent": 0, "large-long": 0.5}
-
-// loadWorkload returns an embedded trace, a generated workload, or the jobs of a CSV file.
-func loadWorkload(name string) (workload, error) {
-	if exponent, generated := exponents[name]; generated {
-		return workload{name, trace.Generate(1, 14*week, exponent)}, nil
-	}
-	if !strings.EqualFold(filepath.Ext(name), ".csv") {
-		jobs, err := trace.Of(name)
-		if err != nil {
-			return workload{}, fmt.Errorf("%w, large-short, independent, large-long, or a .csv file", err)
+// loadWorkloads reads traces. A file is named without its directory, unless another file has the same name.
+func loadWorkloads(names []string, o trace.Options) (all []workload, err error) {
+	for _, name := range names {
+		w := workload{name: filepath.Base(name)}
+		if slices.ContainsFunc(names, func(other string) bool { return other != name && filepath.Base(other) == w.name }) {
+			w.name = name
 		}
-		return workload{name, jobs}, nil
+		if w.History, err = trace.Load(name, o); err != nil {
+			return nil, err
+		}
+		all = append(all, w)
 	}
-	file, err := os.Open(name)
-	if err != nil {
-		return workload{}, err
-	}
-	defer file.Close()
-	jobs, err := trace.Read(file)
-	if err != nil {
-		return workload{}, fmt.Errorf("read %s: %w", name, err)
-	}
-	if len(jobs) == 0 {
-		return workload{}, fmt.Errorf("%s has no jobs", name)
-	}
-	return workload{filepath.Base(name), jobs}, nil
+	return all, nil
 }

@@ -40,3 +40,6 @@ func node(n *v1.Node) cluster.Node {
 	}
 	return out
 }
+
+// Amounts converts the resources of a node, for a simulation.
+func Amounts(list v1.ResourceList) resource.Vector { return vector(list) }

@@ -110,6 +110,13 @@ func queueNamed(o metav1.Object) string {
 	return cmp.Or(o.GetLabels()[v1alpha1.QueueLabel], o.GetAnnotations()[volcano.QueueNameAnnotationKey])
 }
 
+// ReadQueue converts a Queue with its policies, for a simulation. Spec.Refused and Spec.Warnings describe its errors.
+func ReadQueue(u *unstructured.Unstructured) queue.Spec {
+	spec, _ := queueSpec(u)
+	spec.Warnings = readPolicies(u.GetAnnotations(), &spec)
+	return spec
+}
+
 // queueSpec converts a Queue. If the Queue is invalid, Spec.Refused holds the reason.
 func queueSpec(u *unstructured.Unstructured) (queue.Spec, *nodeGroups) {
 	s := queue.Spec{Name: u.GetName(), Created: u.GetCreationTimestamp().Time, Weight: 1}

@@ -1,0 +1,105 @@
+package evaluate
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// evaluate runs the command in a directory with the given files. It returns the output with single spaces, and the page.
+func evaluate(t *testing.T, files map[string]string, args string) (text, page string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	for name, content := range files {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, out := NewCommand(), &strings.Builder{}
+	c.SilenceUsage = true
+	c.SetOut(out)
+	c.SetErr(out)
+	c.SetArgs(strings.Fields("--jobs jobs.csv " + args))
+	if err := c.Execute(); err != nil {
+		return out.String(), ""
+	}
+	html, err := os.ReadFile("evaluation.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(strings.Fields(out.String()), " "), string(html)
+}
+
+func requireAll(t *testing.T, text string, wanted ...string) {
+	t.Helper()
+	for _, want := range wanted {
+		if !strings.Contains(text, want) {
+			t.Errorf("%q is missing from: %.3000s", want, text)
+		}
+	}
+}
+
+const (
+	// threeJobs ran side by side, each for an hour on a node of its own.
+	threeJobs = "submit,start,end,gpus,queue\n0,0,3600,8,a\n0,0,3600,8,a\n0,0,3600,8,<script>b\n"
+	node      = "{apiVersion: v1, kind: Node, metadata: {name: a}, status: {allocatable: {cpu: 8, nvidia.com/gpu: 8}}}"
+)
+
+func queueWith(name, spec string) string {
+	return "---\napiVersion: scheduling.volcano.sh/v1beta1\nkind: Queue\nmetadata: {name: " + name + "}\nspec: {" + spec + "}\n"
+}
+
+func TestTheReportComparesTheHistoryWithTwoConfigurations(t *testing.T) {
+	text, page := evaluate(t, map[string]string{"jobs.csv": threeJobs}, "--nodes 1:gpu=8 --add-nodes 2")
+	// On one node, the jobs wait for 0, 1 and 2 hours.
+	requireAll(t, text, "Observed 0 s 0 s 0 s 300 %", "Muster 60 min 60 min 2.0 h 100 %", "Alternative 0 s 0 s 0 s 100 %",
+		"jobs with 5–8 GPUs, from Observed to Muster: mean 0 s → 60 min", "the real cluster was larger")
+	requireAll(t, page, "Groups that wait longer", "&lt;script&gt;b", "What the model ignores", "3 nodes, 24 GPUs")
+	if strings.Contains(page, "<script") || strings.Count(page, "<svg") != 3 {
+		t.Error("the page has a script, or lacks a plot")
+	}
+}
+
+func TestNodesAndQueuesComeFromManifests(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{
+		"jobs.csv": threeJobs, "nodes.yaml": "apiVersion: v1\nkind: List\nitems: [" + strings.Repeat(node+",", 3) + "]",
+		"now.yaml": queueWith("a", ""), "limited.yaml": queueWith("a", "capability: {nvidia.com/gpu: 8}") + queueWith("unused", ""),
+	}, "--nodes nodes.yaml --queues now.yaml --compare-queues limited.yaml")
+	requireAll(t, text, "Muster 0 s 0 s 0 s", "Alternative 20 min 0 s 60 min", "queue a, from Muster to Alternative: mean 0 s → 30 min",
+		"adjusted 1 job: its queue is not in the file of queues")
+}
+
+func TestJobsKeepToTheirPartitionAndToTheLimitsOfUsers(t *testing.T) {
+	const jobs = "submit,duration,cpus,partition,user,account\n0,600,8,a,ann,root\n0,600,8,a,bob,root\n" +
+		"9000,600,4,,ann,q\n9000,600,4,,ann,q\n9000,600,4,,bob,q\n"
+	limited := strings.Replace(queueWith("q", ""), "name: q", "name: q, annotations: {muster.sh/max-per-user: cpu=4}", 1)
+	text, _ := evaluate(t, map[string]string{"jobs.csv": jobs, "q.yaml": limited},
+		"--nodes 1:cpu=8,partition=a --nodes 4:cpu=8,partition=b --queues q.yaml")
+	requireAll(t, text, "5 jobs", "Muster 4.0 min 0 s 10 min") // Two of five jobs wait for ten minutes.
+}
+
+func TestAJobThatCannotStartIsReported(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{"jobs.csv": threeJobs + "9,9,10,4000000,a\n9,9,10,16,a\n"}, "--nodes 1:gpu=8")
+	requireAll(t, text, "3 jobs", "Muster: the results omit 2 jobs that cannot start")
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	files := map[string]string{"jobs.csv": threeJobs, "node.yaml": node, "invalid.yaml": queueWith("a", "weight: -1")}
+	for args, want := range map[string]string{
+		"":                                     "--jobs and --nodes are required",
+		"--nodes 4":                            "the count needs resources",
+		"--nodes gpu=8":                        "such as 16:cpu=64",
+		"--nodes 99999:gpu=8":                  "from 1 to 20000 nodes",
+		"--nodes 1:gpu=eight":                  `invalid amount "gpu=eight"`,
+		"--nodes 1:disk=1":                     `unknown name "disk"`,
+		"--nodes 1:cpu=8":                      "no job can start",
+		"--nodes invalid.yaml":                 "has no Node",
+		"--nodes node.yaml --queues node.yaml": "has no Queue",
+		"--nodes node.yaml --queues invalid.yaml": "queue a: spec.weight=-1 is negative",
+		"--nodes node.yaml --out jobs.csv":        "ends with .html",
+		"--nodes node.yaml --out missing/a.html":  "does not exist",
+	} {
+		text, _ := evaluate(t, files, args)
+		requireAll(t, text, want)
+	}
+}

@@ -1,0 +1,194 @@
+// Package evaluate replays a site's own job history through the scheduler, and compares the waits with the observed ones.
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"muster.sh/muster/benchmarks/simulation"
+	"muster.sh/muster/benchmarks/trace"
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/source"
+)
+
+// notStarted is the wait of a job that never starts.
+const notStarted time.Duration = -1
+
+// series holds the waits of all jobs in the observed history, or in one replay.
+type series struct {
+	name  string
+	waits []time.Duration
+	// total is the capacity of the cluster, and gpu the name of its GPU resource.
+	total resource.Vector
+	gpu   string
+	nodes int
+	// stuck counts the jobs that never start, and adjusted those that differ from the history.
+	stuck, adjusted trace.Tally
+	evictions       int
+	lostGPUHours    float64
+}
+
+func newSeries(name string, s *site) *series {
+	return &series{name: name, total: s.total(), gpu: s.gpuName(), nodes: len(s.nodes)}
+}
+
+func (s *series) gpus() int64 { return s.total.Get(s.gpu) / resource.FromWhole(s.gpu, 1) }
+
+func observed(h *trace.History, s *site) *series {
+	out := newSeries("Observed", s)
+	for i := range h.Jobs {
+		out.waits = append(out.waits, h.Jobs[i].Waited)
+	}
+	return out
+}
+
+// replayer runs one history on one site.
+type replayer struct {
+	*series
+	sim *simulation.Simulation
+	// largest holds the largest amounts of a node in each partition, and under "" in the whole cluster.
+	largest map[string]resource.Vector
+	// isLeaf covers the queues that the site declares, and added holds those that only the history names.
+	isLeaf, added map[string]bool
+	// open holds the index of each job that has been submitted and has not ended.
+	open map[*simulation.Job]int
+}
+
+// replay submits each job at its original time, and runs until no job is left that can start. It calls progress with the number of
+// jobs that have ended.
+func replay(ctx context.Context, name string, h *trace.History, s *site, o core.Options, progress func(ended int)) (*series, error) {
+	r := newReplayer(name, s, o)
+	r.waits = slices.Repeat([]time.Duration{notStarted}, len(h.Jobs))
+	ended := 0
+	r.sim.Restarts = func(*simulation.Job) { r.evictions++ }
+	r.sim.Ended = func(j *simulation.Job) {
+		r.waits[r.open[j]] = r.sim.Now.Sub(j.Submitted) - j.Runs
+		delete(r.open, j)
+		ended++
+		progress(ended)
+	}
+	for i := 0; i < len(h.Jobs) && ctx.Err() == nil; i++ {
+		r.runUntil(ctx, simulation.Epoch.Add(h.Jobs[i].At))
+		j := r.jobOf(&h.Jobs[i])
+		r.open[j] = i
+		r.sim.Submit(j)
+	}
+	// The scheduler's longest pause is shorter than an hour, so an empty cluster stays empty.
+	for before := -1; len(r.open) > 0 && ctx.Err() == nil && (r.sim.Pods > 0 || ended > before); {
+		before = ended
+		r.sim.RunUntil(r.sim.Now.Add(time.Hour), func(time.Duration) {})
+	}
+	r.countStuck()
+	r.lostGPUHours = r.sim.Lost.Hours()
+	return r.series, context.Cause(ctx)
+}
+
+// runUntil advances the time in steps, so that an interrupt has a quick effect.
+func (r *replayer) runUntil(ctx context.Context, end time.Time) {
+	for r.sim.Now.Before(end) && ctx.Err() == nil {
+		r.sim.RunUntil(r.sim.Now.Add(min(end.Sub(r.sim.Now), time.Hour)), func(time.Duration) {})
+	}
+}
+
+func newReplayer(name string, s *site, o core.Options) *replayer {
+	r := &replayer{
+		series: newSeries(name, s), sim: simulation.New(0, o, 0),
+		largest: map[string]resource.Vector{}, isLeaf: map[string]bool{}, added: map[string]bool{}, open: map[*simulation.Job]int{},
+	}
+	for i, n := range s.nodes {
+		n.Name, n.Ready = simulation.NodeName(i), true
+		r.sim.Tell(core.NodeSet{Node: n})
+		for _, partition := range []string{"", n.Labels[partitionLabel]} {
+			r.largest[partition] = r.largest[partition].Max(n.Allocatable)
+		}
+	}
+	for i := range s.queues {
+		r.isLeaf[s.queues[i].Name] = true
+		r.sim.Tell(core.QueueSet{Queue: s.queues[i]})
+	}
+	for i := range s.queues {
+		r.isLeaf[s.queues[i].Parent] = false
+	}
+	r.sim.Tell(core.Synced{})
+	return r
+}
+
+// queueOf returns the leaf queue for a name in the history, and creates it if necessary.
+func (r *replayer) queueOf(name string) string {
+	leaf := queue.Spec{Name: cmp.Or(name, queue.Default), Weight: 1, Backfill: true}
+	switch isLeaf, isDeclared := r.isLeaf[leaf.Name]; {
+	case leaf.Name == queue.Root, isDeclared && !isLeaf:
+		leaf.Parent, leaf.Name = leaf.Name, leaf.Name+" (own jobs)"
+		r.adjusted.Add("its queue has children, so it runs in another child with the weight 1", fmt.Sprintf("%.63s", name))
+	case isDeclared:
+		return leaf.Name
+	case len(r.isLeaf) > 0:
+		r.adjusted.Add("its queue is not in the file of queues, and gets the weight 1", fmt.Sprintf("%.63s", leaf.Name))
+	}
+	if !r.added[leaf.Name] {
+		r.added[leaf.Name] = true
+		r.sim.Tell(core.QueueSet{Queue: leaf})
+	}
+	return leaf.Name
+}
+
+// jobOf divides a job into equal pods.
+func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
+	j := &simulation.Job{Queue: r.queueOf(from.Queue), Runs: from.Runs, Declares: from.Declared, Application: from.Model, Pods: from.Pods}
+	if from.User != "" {
+		j.User = source.UserNamed(from.User)
+	}
+	node, isKnown := r.largest[from.Partition]
+	switch {
+	case isKnown && from.Partition != "":
+		j.Affinity = gang.Term{{Key: partitionLabel, Operator: gang.In, Values: []string{from.Partition}}}
+	case !isKnown:
+		node = r.largest[""]
+		r.adjusted.Add("no node is in its partition, so it can use every node", fmt.Sprintf("%.63s", from.Partition))
+	}
+	all := resource.Vector{}.With(r.gpu, resource.FromWhole(r.gpu, int64(from.GPUs)))
+	for _, a := range []resource.Amount{{Name: resource.CPU, Value: from.MilliCPU}, {Name: resource.Memory, Value: from.Memory}} {
+		if r.total.Get(a.Name) > 0 {
+			all = all.With(a.Name, a.Value)
+		} else if a.Value > 0 {
+			r.adjusted.Add("no node has an amount of "+a.Name+", so its request for that is ignored", "")
+		}
+	}
+	if j.Pods == 0 {
+		all.Each(func(name string, amount int64) {
+			if most := node.Get(name); most > 0 {
+				j.Pods = max(j.Pods, int(divideUp(amount, most)))
+			}
+		})
+	}
+	// A job with more pods than the cluster has never starts, however many they are.
+	j.Pods = int(min(max(int64(j.Pods), 1), r.total.Pods+1, maxPodsOfJob))
+	pods := int64(j.Pods)
+	if j.GPUs = int(divideUp(int64(from.GPUs), pods)); j.GPUs*j.Pods > from.GPUs {
+		r.adjusted.Add("it gets more GPUs, so that all its pods have the same size", "")
+	}
+	j.Request = resource.Vector{MilliCPU: all.MilliCPU / pods, Memory: all.Memory / pods, Pods: 1}.
+		With(r.gpu, resource.FromWhole(r.gpu, int64(j.GPUs)))
+	return j
+}
+
+// maxPodsOfJob limits the memory that one row of a history can need.
+const maxPodsOfJob = 100_000
+
+func divideUp(a, b int64) int64 { return (a + b - 1) / b }
+
+// countStuck counts the jobs that are left by the scheduler's verdict.
+func (r *replayer) countStuck() {
+	left := slices.SortedFunc(maps.Keys(r.open), func(a, b *simulation.Job) int { return cmp.Compare(r.open[a], r.open[b]) })
+	for _, j := range left {
+		v := r.sim.Verdict(j)
+		r.stuck.Add(string(v.Cause()), v.Describe().Summary)
+	}
+}

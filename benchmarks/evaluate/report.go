@@ -1,0 +1,142 @@
+package evaluate
+
+import (
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode"
+
+	"muster.sh/muster/benchmarks/trace"
+)
+
+// report holds the results for the terminal and for the page.
+type report struct {
+	File, Period, Resource string
+	Series                 []seriesReport
+	All                    group
+	Queues, Sizes          []group
+	// Worse describes each group whose waits rise from one series to the next.
+	Worse []string
+	// Notes describes the rows and jobs that were skipped, changed or never started. Ignored lists what the model omits.
+	Notes, Ignored []string
+	Plots          []template.HTML
+}
+
+type seriesReport struct {
+	Name, Cluster, Evictions string
+	Utilization              float64
+}
+
+// ignored lists the omissions of every replay.
+var ignored = []string{
+	"Node failures, maintenance, reservations and changes of the cluster during the period.",
+	"Work that is not in the history: services, DaemonSets, skipped rows, and jobs that were cancelled while they waited.",
+	"The time to pull images and to start and stop pods. A job's runtime does not depend on its nodes.",
+	"Node selectors, taints, GPU models, flavors, topology, NUMA nodes, volumes and licenses.",
+	"Priorities, and limits that are not in the file of queues, such as those of a Slurm QOS.",
+	"The reactions of users. Each job arrives at its original time, even if it depended on a job that now ends at another time.",
+	"Elastic jobs. The pods of a job are equal and start together, which only approximates Spark.",
+	"Checkpoints. An evicted job starts again from its beginning, and the lost time counts as waiting.",
+}
+
+func newReport(file string, h *trace.History, all []*series, siteNotes []string) *report {
+	jobs, u := comparableJobs(all), usageOf(h)
+	r := &report{
+		File: file, Period: formatWait(h.Jobs[len(h.Jobs)-1].At), Resource: u.name(), Notes: h.Notes(), Ignored: slices.Clone(ignored),
+		All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
+	}
+	if !h.Began.IsZero() {
+		r.Period += " from " + h.Began.Format(time.DateOnly)
+	}
+	for _, s := range all {
+		used := u.in(s)
+		r.Series = append(r.Series, seriesReport{Name: s.name, Cluster: s.describeCluster(), Utilization: used.mean})
+		if s.evictions > 0 {
+			r.Series[len(r.Series)-1].Evictions = fmt.Sprintf("%d, which lose %.0f GPU hours", s.evictions, s.lostGPUHours)
+			r.Notes = append(r.Notes, fmt.Sprintf("%s: %d evictions lose %.0f GPU hours; to see the waits without them, add --reclaim=false",
+				s.name, s.evictions, s.lostGPUHours))
+		}
+		r.Notes = slices.Concat(r.Notes, s.adjusted.Lines(s.name+": adjusted %s", "job"),
+			s.stuck.Lines(s.name+": the results omit %s that cannot start", "job"))
+		const full = 101 // Rounded times can overlap a little.
+		if slices.Max(used.parts) > full {
+			r.Notes = append(r.Notes, fmt.Sprintf("the observed jobs used up to %.0f %% of the %ss of --nodes: the real cluster was larger",
+				slices.Max(used.parts), u.name()))
+		}
+	}
+	if len(h.Unused) > 0 {
+		r.Ignored = append(r.Ignored, "These columns of the file: "+strings.Join(h.Unused, ", ")+".")
+	}
+	for _, note := range slices.Compact(slices.Sorted(slices.Values(siteNotes))) {
+		r.Ignored = append(r.Ignored, note+".")
+	}
+	r.addWorse("", r.All)
+	r.addWorse("queue ", r.Queues...)
+	r.addWorse("jobs with ", r.Sizes...)
+	return r
+}
+
+func (s *series) describeCluster() string {
+	return fmt.Sprintf("%d nodes, %d GPUs, %d CPUs", s.nodes, s.gpus(), s.total.MilliCPU/1000)
+}
+
+func (r *report) addWorse(prefix string, groups ...group) {
+	for _, g := range groups {
+		for n, w := range g.Waits {
+			if w.IsWorse {
+				before := g.Waits[n-1]
+				r.Worse = append(r.Worse, fmt.Sprintf("%s%s, from %s to %s: mean %s → %s, p95 %s → %s", prefix, g.Name, r.Series[n-1].Name,
+					r.Series[n].Name, formatWait(before.Mean), formatWait(w.Mean), formatWait(before.P95), formatWait(w.P95)))
+			}
+		}
+	}
+}
+
+// maxPrinted limits the groups that the terminal shows.
+const maxPrinted = 10
+
+func (r *report) writeText(out io.Writer) error {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "%d jobs in %s\n\n\tMEAN WAIT\tMEDIAN\tP95\t%sS USED\n", r.All.Jobs, r.Period, r.Resource)
+	for n, s := range r.Series {
+		waits := r.All.Waits[n]
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.0f %%\n",
+			s.Name, formatWait(waits.Mean), formatWait(waits.Median), formatWait(waits.P95), s.Utilization)
+	}
+	worse := r.Worse
+	if len(worse) > maxPrinted {
+		worse = append(slices.Clone(worse[:maxPrinted]), fmt.Sprintf("and %d more", len(worse)-maxPrinted))
+	}
+	for i, lines := range [][]string{worse, r.Notes} {
+		if len(lines) > 0 {
+			fmt.Fprintln(w, []string{"\nLonger waits:", "\nNotes:"}[i])
+		}
+		for _, line := range lines {
+			fmt.Fprintln(w, "  "+strings.Map(printable, line))
+		}
+	}
+	return w.Flush()
+}
+
+// printable keeps the names in a file from controlling the terminal.
+func printable(r rune) rune {
+	if unicode.IsControl(r) {
+		return ' '
+	}
+	return r
+}
+
+//go:embed page.html.tmpl
+var pageText string
+
+var page = template.Must(template.New("page").Funcs(template.FuncMap{
+	"wait": formatWait,
+	"table": func(heading string, series []seriesReport, groups []group) map[string]any {
+		return map[string]any{"Heading": heading, "Series": series, "Groups": groups}
+	},
+}).Parse(pageText))

@@ -1,0 +1,121 @@
+package trace
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// column is the meaning of a column.
+type column int
+
+const (
+	eligible column = iota
+	submit
+	start
+	end
+	duration
+	timeLimit
+	timeLimitMinutes
+	gpus
+	cpus
+	memory
+	tres
+	pods
+	queue
+	user
+	partition
+	application
+	jobID
+)
+
+// columnNames lists the names of each column, in order of preference. Letter case, spaces and punctuation do not matter.
+var columnNames = map[column][]string{
+	eligible:         {"eligible"},
+	submit:           {"submit", "submit_time", "submitted", "submitted_at", "submission_time", "created", "created_at", "arrival", "arrival_s"},
+	start:            {"start", "start_time", "started", "started_at", "start_s"},
+	end:              {"end", "end_time", "ended", "ended_at", "finished", "finished_at", "finish_time", "end_s"},
+	duration:         {"duration", "duration_s", "ElapsedRaw", "elapsed", "runtime"},
+	timeLimit:        {"time_limit", "time_limit_s", "declared_runtime"},
+	timeLimitMinutes: {"TimelimitRaw"},
+	gpus:             {"gpus", "gpu", "num_gpus", "gpu_num"},
+	cpus:             {"cpus", "cpu", "AllocCPUS", "NCPUS", "ReqCPUS", "num_cpus", "cpu_num"},
+	memory:           {"memory", "mem"},
+	tres:             {"AllocTRES", "ReqTRES"},
+	pods:             {"pods", "nodes", "NNodes", "AllocNodes", "num_nodes", "node_num"},
+	queue:            {"queue", "account", "team"},
+	user:             {"user", "user_name"},
+	partition:        {"partition"},
+	application:      {"application", "model", "JobName"},
+	jobID:            {"JobID", "JobIDRaw"},
+}
+
+// header holds the position of each column of a table.
+type header struct {
+	names []string
+	index map[column]int
+	// hasDecimalComma is true if the table comes from a locale that writes 1,5 for 1.5.
+	hasDecimalComma bool
+}
+
+func normalize(name string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, name)
+}
+
+func headerOf(names []string) header {
+	h, normalized := header{index: map[column]int{}}, make([]string, len(names))
+	for i, name := range names {
+		h.names, normalized[i] = append(h.names, strings.TrimSpace(name)), normalize(name)
+	}
+	for c, choices := range columnNames {
+		for _, choice := range slices.Backward(choices) {
+			if i := slices.Index(normalized, normalize(choice)); i >= 0 {
+				h.index[c] = i
+			}
+		}
+	}
+	return h
+}
+
+func (h *header) has(columns ...column) bool {
+	return slices.ContainsFunc(columns, func(c column) bool { _, found := h.index[c]; return found })
+}
+
+// check returns an error if a necessary column is missing.
+func (h *header) check() error {
+	var missing string
+	switch hasInterval := h.has(start) && h.has(end); {
+	case len(h.index) == 0:
+		return errors.New("no line names the columns: the file needs a header such as submit,start,end,gpus,queue")
+	case !h.has(submit, eligible):
+		missing = "a column submit"
+	case !hasInterval && !h.has(duration):
+		missing = "the columns start and end, or a column duration"
+	case !h.has(gpus, cpus, tres):
+		missing = "a column gpus, cpus or AllocTRES"
+	default:
+		return nil
+	}
+	return fmt.Errorf("the header %.200q lacks %s", strings.Join(h.names, ","), missing)
+}
+
+// unused returns the names of the columns that have no meaning.
+func (h *header) unused() (names []string) {
+	isUsed := map[int]bool{}
+	for _, i := range h.index {
+		isUsed[i] = true
+	}
+	for i, name := range h.names {
+		if name != "" && !isUsed[i] {
+			names = append(names, name)
+		}
+	}
+	return names
+}

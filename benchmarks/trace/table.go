@@ -1,0 +1,162 @@
+package trace
+
+import (
+	"bytes"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"muster.sh/muster/internal/resource"
+)
+
+// row is a line of a table, or a job of a JSON list. place names it for messages.
+type row struct {
+	place string
+	cells []string
+}
+
+// maxTitleLines limits the lines above the header.
+const maxTitleLines = 50
+
+// readTable returns the header of a text and its other rows.
+func readTable(text []byte) (header, iter.Seq2[row, error], error) {
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		return headerOf(apiColumns), apiRows(text), nil
+	}
+	var best header
+	for number, rest := 1, text; number <= maxTitleLines && len(rest) > 0; number++ {
+		var line []byte
+		line, rest, _ = bytes.Cut(rest, []byte("\n"))
+		if next, below, _ := bytes.Cut(rest, []byte("\n")); ruler.Match(next) {
+			cut := cutterOf(string(next))
+			h := headerOf(cut(string(line)))
+			return h, alignedRows(below, number+2, cut), h.check()
+		}
+		for _, comma := range ",;\t|" {
+			names, _ := newCSV(line, comma).Read() // A line that is invalid with this separator has no names.
+			h := headerOf(names)
+			if h.hasDecimalComma = comma == ';'; h.check() == nil {
+				return h, csvRows(rest, number, comma), nil
+			}
+			if len(h.index) > len(best.index) {
+				best = h
+			}
+		}
+	}
+	return best, nil, best.check()
+}
+
+func newCSV(text []byte, comma rune) *csv.Reader {
+	r := csv.NewReader(bytes.NewReader(text))
+	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = comma, -1, comma != '\t'
+	return r
+}
+
+// csvRows reads the rows below the line of the header.
+func csvRows(text []byte, above int, comma rune) iter.Seq2[row, error] {
+	if comma == '|' && !bytes.HasPrefix(text, []byte(`"`)) { // sacct quotes nothing, so a job's name can have any quotes.
+		return alignedRows(text, above+1, func(line string) []string { return strings.Split(line, "|") })
+	}
+	return func(yield func(row, error) bool) {
+		for r := newCSV(text, comma); ; {
+			cells, err := r.Read()
+			if errors.Is(err, io.EOF) {
+				return
+			}
+			if invalid := (*csv.ParseError)(nil); errors.As(err, &invalid) {
+				if invalid.Line > invalid.StartLine { // The quote has swallowed an unknown number of rows.
+					yield(row{}, fmt.Errorf("line %d has a quote that is not closed", above+invalid.StartLine))
+					return
+				}
+				if !yield(row{place: "line " + strconv.Itoa(above+invalid.Line)}, nil) {
+					return
+				}
+				continue
+			}
+			if line, _ := r.FieldPos(0); !yield(row{"line " + strconv.Itoa(above+line), cells}, nil) {
+				return
+			}
+		}
+	}
+}
+
+// ruler matches the line below the header in the default format of sacct. Its dashes mark the columns.
+var ruler, dashes = regexp.MustCompile(`^ *--+( +--+)+ *$`), regexp.MustCompile(`-+`)
+
+// cutterOf returns a function that cuts a line into the columns of a ruler.
+func cutterOf(ruler string) func(line string) []string {
+	columns := dashes.FindAllStringIndex(ruler, -1)
+	return func(line string) (cells []string) {
+		for _, c := range columns {
+			cells = append(cells, line[min(c[0], len(line)):min(c[1], len(line))])
+		}
+		return cells
+	}
+}
+
+// alignedRows reads one row from each line.
+func alignedRows(text []byte, number int, cut func(line string) []string) iter.Seq2[row, error] {
+	return func(yield func(row, error) bool) {
+		for i, line := range strings.Split(string(text), "\n") {
+			if !ruler.MatchString(line) && !yield(row{"line " + strconv.Itoa(number+i), cut(line)}, nil) {
+				return
+			}
+		}
+	}
+}
+
+var apiColumns = []string{"submit", "start", "end", "queue", "user", "application", "pods", "gpus", "cpus", "memory"}
+
+// apiRows reads consecutive responses of GET /v1/jobs.
+func apiRows(text []byte) iter.Seq2[row, error] {
+	return func(yield func(row, error) bool) {
+		seen := map[string]bool{}
+		for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
+			var page struct{ Items []apiJob }
+			if err := d.Decode(&page); err != nil {
+				yield(row{}, fmt.Errorf("invalid JSON: use the responses of GET /v1/jobs: %w", err))
+				return
+			}
+			for i := range page.Items {
+				j := &page.Items[i]
+				if j.Created == "" {
+					yield(row{}, errors.New(`a job lacks the field "created": use the responses of GET /v1/jobs`))
+					return
+				}
+				if !seen[j.ID] && !yield(row{fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name), j.cells()}, nil) {
+					return
+				}
+				seen[j.ID] = j.ID != ""
+			}
+		}
+	}
+}
+
+// apiJob holds the fields of the HTTP API's Job that a replay needs.
+type apiJob struct {
+	ID, Namespace, Name, User, Application, EffectiveQueue string
+	Created, Started, Finished, Deleted                    string
+	Pods                                                   int
+	Requests                                               map[string]string
+}
+
+func (j *apiJob) cells() []string {
+	end, gpus := j.Finished, ""
+	if end == "" {
+		end = j.Deleted
+	}
+	for name, amount := range j.Requests {
+		if resource.IsGPU(name) {
+			gpus = amount
+		}
+	}
+	return []string{
+		j.Created, j.Started, end, j.EffectiveQueue, j.User, j.Application, strconv.Itoa(j.Pods), gpus, j.Requests["cpu"], j.Requests["memory"],
+	}
+}
