@@ -69,7 +69,7 @@ type NodeWindowSpec struct {
 	// +optional
 	Queues []string `json:"queues,omitempty"`
 	// LeadTime is how long before the start the nodes stop taking workloads whose runtime is unknown. Defaults to 24h, or to half
-	// of the time between two occurrences if that is shorter.
+	// of the time since the previous occurrence if that is shorter.
 	//
 	// +kubebuilder:validation:MaxLength=32
 	// +optional

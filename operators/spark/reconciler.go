@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -145,6 +146,18 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 	return seen, err
 }
 
+// describeEviction returns the scheduler's reason for evicting the current driver, or "". Earlier drivers had the same name.
+func (r *Reconciler) describeEviction(ctx context.Context, app *v1beta2.SparkApplication) string {
+	var list corev1.EventList
+	ofDriver := client.MatchingFields{"involvedObject.name": app.Status.DriverInfo.PodName}
+	if err := r.Live.List(ctx, &list, client.InNamespace(app.Namespace), ofDriver); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "cannot list the events of a driver")
+	}
+	return podloss.DescribeEviction(slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
+		return e.CreationTimestamp.Before(&app.Status.LastSubmissionAttemptTime)
+	}))
+}
+
 // investigate adds the information that only some steps need.
 func (r *Reconciler) investigate(ctx context.Context, seen *life.Seen) (err error) {
 	app, driver := seen.App, life.CurrentDriver(seen.App, seen.Drivers)
@@ -152,6 +165,7 @@ func (r *Reconciler) investigate(ctx context.Context, seen *life.Seen) (err erro
 		options, _ := r.planOptions(ctx, app) // Only an optional link needs the value.
 		return options.Defaults[key].Text
 	}
+	seen.Eviction = func() string { return r.describeEviction(ctx, app) }
 	if r.ReadLog != nil {
 		seen.DriverLog = func() string { return r.ReadLog(ctx, driver) }
 	}

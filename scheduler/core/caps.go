@@ -54,7 +54,9 @@ func (g *group) checkCaps(more resource.Vector) *queue.Refusal {
 	if !g.queues.HasCaps() {
 		return nil
 	}
-	return g.queues.CheckCaps(g.queueEntry(), g.demandOf(more), time.Time{})
+	d := g.demandOf(more)
+	d.Grows = g.isGrowing()
+	return g.queues.CheckCaps(g.queueEntry(), d, time.Time{})
 }
 
 // lendCaps lets the booked gangs keep their holds while a gang that is about to start uses their room under a limit.

@@ -10,25 +10,26 @@ import (
 	"muster.sh/muster/scheduler/planner"
 )
 
-// confinement describes the nodes that a preempting gang cannot use because of taints or node affinity, although other
-// gangs can use them. It also covers the pieces of shared GPUs that are too small for the gang.
+// confinement describes the nodes that a preempting gang cannot use because of taints, node affinity or reservations, although
+// other gangs can use them. It also covers the pieces of shared GPUs that are too small for the gang.
 type confinement struct {
 	// stranded is the free capacity of the nodes that the gang cannot use.
 	stranded resource.Vector
 	others   []cluster.Row
-	// shared caches isSharedBy for each role and shape, and isOther the names in others.
-	shared, isOther map[string]bool
+	// shared caches isSharedBy for each queue, role and shape, and isOther the names in others.
+	shared  map[[2]string]bool
+	isOther map[string]bool
 }
 
-// confinementOf describes the otherwise usable nodes that the given members cannot run on. It returns nil if there are
+// confinementOf describes the otherwise usable nodes that the given members of g cannot run on. It returns nil if there are
 // no such nodes. The released slots count as free.
-func confinementOf(book *ledger.Book, t *tolerances, wants []planner.Want, released ...ledger.SlotID) *confinement {
-	c := &confinement{shared: map[string]bool{}}
+func confinementOf(g *group, t *tolerances, wants []planner.Want, released ...ledger.SlotID) *confinement {
+	c, book, isReserved := &confinement{shared: map[[2]string]bool{}}, g.book, g.reservedForOthers()
 	book.ReadWithout(released, func(v cluster.View) {
 		for i := range v.Rows {
 			row := &v.Rows[i]
-			if !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) &&
-				!book.IsUnusable(row.Node.Name, t.tolerate) {
+			isUsable := slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) && !isReserved(row.Node.Name)
+			if !isUsable && !book.IsUnusable(row.Node.Name, t.tolerate) {
 				c.stranded, c.others = c.stranded.Add(row.Node.Quota(row.Free.Positive())), append(c.others, *row)
 			} else if pieces := strandedPieces(row, wants); !pieces.IsZero() {
 				c.stranded = c.stranded.Add(row.Node.Quota(pieces))
@@ -58,10 +59,14 @@ func strandedPieces(row *cluster.Row, wants []planner.Want) resource.Vector {
 // isSharedBy reports whether all members of g are also unable to use the stranded capacity.
 func (c *confinement) isSharedBy(g *group) bool {
 	return c != nil && !slices.ContainsFunc(g.order, func(mem *member) bool {
-		shared, known := c.shared[mem.want()]
+		key := [2]string{g.queueName(), mem.want()}
+		if len(g.windows.Current) == 0 {
+			key[0] = ""
+		}
+		shared, known := c.shared[key]
 		if !known {
-			shared = !c.fits(&mem.Shape)
-			c.shared[mem.want()] = shared
+			shared = !c.fits(&mem.Shape, g.reservedForOthers())
+			c.shared[key] = shared
 		}
 		return !shared
 	})
@@ -78,6 +83,8 @@ func (c *confinement) runsElsewhere(g *group) bool {
 	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool { return c.isOther[s.Node] })
 }
 
-func (c *confinement) fits(s *gang.Shape) bool {
-	return slices.ContainsFunc(c.others, func(row cluster.Row) bool { return row.Takes(s) && s.Request.Fits(row.Free) })
+func (c *confinement) fits(s *gang.Shape, isReserved func(node string) bool) bool {
+	return slices.ContainsFunc(c.others, func(row cluster.Row) bool {
+		return row.Takes(s) && s.Request.Fits(row.Free) && !isReserved(row.Node.Name)
+	})
 }

@@ -68,7 +68,7 @@ func (m *Machine) addRights(g *group, e queue.Entry, q *preemption.Query, unprot
 	}, q.Leaving)
 	var confined *confinement
 	if g.foundNoVictims { // Queues that exceed their share of the whole cluster lose pods first.
-		if confined = confinementOf(m.book, &m.tolerances, q.Request.Wants); confined != nil {
+		if confined = confinementOf(g, &m.tolerances, q.Request.Wants); confined != nil {
 			rights.Confine(confined.stranded)
 			q.Confined = true
 		}

@@ -42,7 +42,7 @@ func takesByRight(s Seen) error {
 			})
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
-				if c := confinementOf(m.book, &m.tolerances, m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name)+own[0].Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
+				if c := confinementOf(g, &m.tolerances, m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name)+own[0].Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
 					share = min(share, q.Guaranteed.Get(name))
 				}
 				// The unused guarantees of the victim's siblings count as usage of the parent.

@@ -67,7 +67,7 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 			defer m.queues.SupposeWithdrawn(later.For)()
 		}
 	}
-	confined := confinementOf(m.book, &m.tolerances, pre.Layout.Wants, kept...)
+	confined := confinementOf(g, &m.tolerances, pre.Layout.Wants, kept...)
 	d := g.departuresAt(position, m.departingPods(), m.causesOfNotices())
 	for i := range d.victims {
 		l, other := &d.victims[i].Loss, m.groups[d.victims[i].Gang]

@@ -271,3 +271,17 @@ func TestARaisedMinimumCountsTowardTheLimitOfItsUser(t *testing.T) {
 	c.run(time.Minute)
 	c.want(3, 2)
 }
+
+func TestAUsersWaitingJobGoesBeforeTheirOptionalMembers(t *testing.T) {
+	for gpus, want := range map[int64][]int{2: {1, 1}, 3: {3, 0}} {
+		c := newWindowSite(t, 1)
+		c.queues(queue.Spec{Name: "team", Backfill: true, MaxPerUser: gpusOf(3)})
+		c.submit(workload{name: "array", queue: "team", minimum: 1, replicas: 3, shape: withGPUs(1, 1)})
+		c.submit(onePod("waiter", "team", gpus, 0))
+		for _, pod := range []string{"array-003", "array-002"} {
+			c.End(pod, core.Succeeded)
+			c.run(time.Minute)
+		}
+		c.want(want...)
+	}
+}

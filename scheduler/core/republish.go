@@ -41,7 +41,11 @@ func (m *Machine) shouldRepublish(g *group) bool {
 	case g.phase != Collecting && g.phase != Waiting || g.isRetrying():
 		return false // in the other states the code is sufficient
 	default:
-		if summary = m.reason(g).Describe().Summary; summary == g.shown.summary {
+		v := m.reason(g)
+		if v.Code == gang.InWindow { // The summary names the occurrence.
+			v = withWindows(m, g, v)
+		}
+		if summary = v.Describe().Summary; summary == g.shown.summary {
 			return false
 		}
 	}

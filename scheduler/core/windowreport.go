@@ -197,6 +197,10 @@ func conflictsOf(m *Machine, r *WindowRecord) (conflicts []string) {
 			conflicts = append(conflicts, fmt.Sprintf("window %s overlaps on %s", other.Name, gang.Plural(n, "node", "nodes")))
 		}
 	}
+	exists := slices.ContainsFunc(m.windows.Current, func(w *window.Window) bool { return w.Name == r.Name })
+	if exists { // Its bookings have moved already.
+		return conflicts
+	}
 	if n := countBookingsIn(m, r); n > 0 {
 		conflicts = append(conflicts, gang.Plural(n, "waiting job loses its", "waiting jobs lose their")+" booked start on the nodes")
 	}

@@ -99,6 +99,15 @@ func spansClosedNodes(book *ledger.Book, r *planner.Request) bool {
 	})
 }
 
+// reservedForOthers returns a test for the nodes on which an active window excludes a gang.
+func (g *group) reservedForOthers() func(node string) bool {
+	s := g.stay()
+	if is := g.windows.Nodes(func(w *window.Window) bool { return w.State == window.Active && !s.Owns(w) }); is != nil {
+		return is
+	}
+	return func(string) bool { return false }
+}
+
 // avoidedForWindows returns window.Calendar.Avoided for a gang.
 func (g *group) avoidedForWindows() func(node string) bool {
 	if len(g.windows.Current) == 0 {

@@ -303,3 +303,40 @@ func TestOnlyAJobThatExceedsEveryGapNeedsAction(t *testing.T) {
 		}
 	}
 }
+
+func TestQueuesShareTheNodesOutsideAnIdleReservation(t *testing.T) {
+	c := newWindowSite(t, 8)
+	c.queues(queue.Spec{Name: "other", Backfill: true})
+	c.addWindow(0, 24*time.Hour, []string{"saves"}, "n0", "n1")
+	for _, name := range []string{"team", "other"} {
+		for i := range 14 {
+			c.submit(onePod(fmt.Sprint(name, i), name, 4, 0))
+		}
+	}
+	c.run(time.Hour)
+	all := func(*workload) bool { return true }
+	if team, other := c.used("team", all), c.used("other", all); team != 24 || other != 24 {
+		t.Errorf("the queues use %d and %d GPUs\n%s", team, other, c.describe())
+	}
+	c.wantEvictions(6)
+}
+
+func TestAWaitingJobNamesTheNextOccurrence(t *testing.T) {
+	c := newWindowSite(t, 1)
+	start := c.Now.Add(time.Hour)
+	c.SetWindows(window.Window{Name: "daily", Start: start, End: start.Add(time.Hour), Period: 24 * time.Hour})
+	var last string
+	observe := c.Observe
+	c.Observe = func(e core.Stamped, out []core.Decision) {
+		observe(e, out)
+		for _, d := range out {
+			if published, is := d.(core.Explain); is {
+				last = published.Verdict.String()
+			}
+		}
+	}
+	c.submit(onePod("long", "team", 1, 48*time.Hour))
+	if c.run(51 * time.Hour); !strings.Contains(last, c.Windows[0].String()) {
+		t.Errorf("got %q during %s", last, &c.Windows[0])
+	}
+}

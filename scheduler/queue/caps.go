@@ -52,7 +52,7 @@ func (t *Tree) CheckCaps(e Entry, more Demand, end time.Time) *Refusal {
 	if r := t.exceedsCap(n, &c); r != nil {
 		return r
 	}
-	return t.followsFirst(n, e, more.All)
+	return t.followsFirst(n, e, &more)
 }
 
 // ExceedsCapAlone reports whether a request exceeds a cap of a queue whatever else runs.
@@ -174,8 +174,9 @@ func (t *Tree) capStateOf(n *node) *capState {
 	return s
 }
 
-// followsFirst refuses a resource for which an earlier gang of the user has no room, unless the gang is booked.
-func (t *Tree) followsFirst(n *node, e Entry, more resource.Vector) *Refusal {
+// followsFirst refuses a resource for which an earlier gang of the user has no room, unless the gang is booked. Optional members
+// also follow the later gangs.
+func (t *Tree) followsFirst(n *node, e Entry, more *Demand) *Refusal {
 	const maxExamined = 8
 	u := n.users.byUser[e.User]
 	if u == nil || t.waiters.Blocks == nil {
@@ -183,20 +184,22 @@ func (t *Tree) followsFirst(n *node, e Entry, more resource.Vector) *Refusal {
 	}
 	e.Turn = 0
 	for _, first := range u.waiting.entries[:min(u.waiting.Len(), maxExamined)] {
-		if !first.Before(e) {
+		isLater := !first.Before(e)
+		if isLater && (!more.Grows || first.Priority < e.Priority) {
 			break
 		}
-		if !t.waiters.Blocks(first.Gang) {
+		// If the two gangs cannot run side by side, the running one keeps its speed.
+		if !t.waiters.Blocks(first.Gang) || isLater && n.exceedsCapAlone(more.All.Add(t.requests[first.Gang])) != nil {
 			continue
 		}
 		r := t.exceedsCap(n, &capRequest{Entry: first, more: Demand{All: t.requests[first.Gang]}})
-		if r == nil || more.Get(r.Resource) <= 0 {
+		if r == nil || more.All.Get(r.Resource) <= 0 {
 			break
 		}
 		if _, _, isBooked := t.waiters.Booked(e.Gang); isBooked {
 			break
 		}
-		r.Behind, r.Asked = true, more.Get(r.Resource)
+		r.Behind, r.Asked = true, more.All.Get(r.Resource)
 		return r
 	}
 	return nil

@@ -15,6 +15,8 @@ type Demand struct {
 	User  string
 	// Flexible is true if the gang could also run in other pools, where it would use other quota.
 	Flexible bool
+	// Grows is true for the optional members of a running gang.
+	Grows bool
 }
 
 // Part names a part of a Demand, such as the non-preemptible capacity. Queues limit each part separately.

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -35,7 +36,7 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 		}},
 		{v1alpha1.QueueUsageHalfLifeAnnotation, "use a duration such as 7d or 12h", func(text string) error {
 			d, err := timespan.Parse(text)
-			return setIfPositive(&s.UsageHalfLife, d, err)
+			return setIfPositive(&s.UsageHalfLife, d, cmp.Or(err, checkUnit(text)))
 		}},
 		{v1alpha1.QueueBudgetAnnotation, "use a positive number of hours without a unit, such as 5000", func(text string) error {
 			hours, err := strconv.ParseFloat(text, 64)
@@ -43,7 +44,7 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 		}},
 		{v1alpha1.QueueIdleGPUTimeoutAnnotation, "use a duration from 1m to 7d, or 0 for none", func(text string) error {
 			d, err := timespan.ParseOrZero(text)
-			if err != nil || d != 0 && d < time.Minute || d > 7*24*time.Hour {
+			if isInRange := d == 0 || d >= time.Minute && d <= 7*24*time.Hour; cmp.Or(err, checkUnit(text)) != nil || !isInRange {
 				return errInvalidPolicy
 			}
 			s.IdleGPUTimeout = &d
@@ -64,6 +65,14 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 }
 
 var errInvalidPolicy = errors.New("invalid value")
+
+// checkUnit refuses a duration without a unit, which would count as seconds.
+func checkUnit(text string) error {
+	if n, err := strconv.ParseFloat(text, 64); err == nil && n != 0 {
+		return errInvalidPolicy
+	}
+	return nil
+}
 
 func setIfPositive[T ~int64 | ~float64](into *T, value T, err error) error {
 	if isValid := err == nil && value > 0 && !math.IsInf(float64(value), 0); !isValid {

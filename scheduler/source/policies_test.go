@@ -96,3 +96,11 @@ func TestAPodGetsTheCheckedUserOfItsNearestWorkload(t *testing.T) {
 		}
 	})
 }
+
+func TestADurationNeedsAUnit(t *testing.T) {
+	for _, key := range []string{v1alpha1.QueueUsageHalfLifeAnnotation, v1alpha1.QueueIdleGPUTimeoutAnnotation} {
+		if notes := readPolicies(map[string]string{key: "120"}, &queue.Spec{}); len(notes) != 1 {
+			t.Errorf("%s: got %q", key, notes)
+		}
+	}
+}

@@ -159,10 +159,14 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 		}
 		if next := times.Next(w.Start); !next.IsZero() {
 			w.Period = next.Sub(w.Start)
-			w.Lead = min(w.Lead, max(w.Period-length, 0)/2)
 		}
 		if w.LongestPeriod = longestPeriod(times, o.CreationTimestamp.Time); w.Period > 0 && max(w.Period, w.LongestPeriod) <= length {
 			return fmt.Errorf("the duration %s lasts until the next start: use a shorter one, or a window without a schedule", spec.Duration)
+		}
+		if previous := startBefore(times, w.Start, 2*defaultLead+length); !previous.IsZero() {
+			w.Lead = max(w.Start.Sub(previous)-length, 0) / 2
+		} else if w.Period > 0 && w.LongestPeriod == w.Period { // An interval has no start before its first.
+			w.Lead = min(w.Lead, max(w.Period-length, 0)/2)
 		}
 	case spec.Start != nil:
 		w.Start = spec.Start.UTC()
@@ -187,4 +191,14 @@ func longestPeriod(times timetable.Times, since time.Time) (longest time.Duratio
 		longest, start = max(longest, next.Sub(start)), next
 	}
 	return longest
+}
+
+// startBefore returns the last start of a schedule before t, or the zero time if there is none within the limit.
+func startBefore(times timetable.Times, t time.Time, limit time.Duration) (last time.Time) {
+	for back := time.Minute; last.IsZero() && back < 2*limit; back *= 2 {
+		for at := times.Next(t.Add(-min(back, limit))); !at.IsZero() && at.Before(t); at = times.Next(at) {
+			last = at
+		}
+	}
+	return last
 }

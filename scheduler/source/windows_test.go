@@ -27,7 +27,10 @@ func TestAWindowHasItsCurrentOrNextOccurrence(t *testing.T) {
 	for _, c := range [][3]string{
 		{daily, "03-20T10:00", "Upcoming 03-21T08:00 03-21T16:00 8h0m0s"},
 		{daily, "03-29T15:59", "Active 03-29T08:00 03-29T16:00 8h0m0s"},
-		{daily, "03-30T16:00", "Upcoming 03-31T07:00 03-31T15:00 8h0m0s"},
+		{daily, "03-30T16:00", "Upcoming 03-31T07:00 03-31T15:00 7h30m0s"},
+		{`nodes: [a], schedule: "0 22,23 * * *", duration: 30m`, "04-02T20:00", "Upcoming 04-02T22:00 04-02T22:30 11h15m0s"},
+		{`nodes: [a], schedule: "0 22,23 * * *", duration: 30m`, "04-02T22:40", "Upcoming 04-02T23:00 04-02T23:30 15m0s"},
+		{`nodes: [a], schedule: "0 9 * * TUE,WED", duration: 1h`, "04-01T00:00", "Upcoming 04-02T09:00 04-02T10:00 24h0m0s"},
 		{`nodeSelector: {}, start: "2030-04-01T00:00:00Z", leadTime: 0s`, "05-01T00:00", "Active 04-01T00:00 01-01T00:00 0s"},
 		{`nodes: [a], start: "2030-04-01T00:00:00Z", duration: 1d`, "04-02T00:00", "Ended 04-01T00:00 04-02T00:00 24h0m0s"},
 		{`nodes: [a], schedule: "@daily", duration: soon`, "04-02T00:00", `invalid duration "soon"`},

@@ -40,7 +40,11 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		}
 		tone := output.ToneNormal
 		if b := q.Budget; b != nil {
-			parts = append(parts, fmt.Sprintf("%.2f of %g GPU hours used this month", b.Used, b.GPUHours))
+			used := fmt.Sprintf("%.2f of %g GPU hours used this month", b.Used, b.GPUHours)
+			if b.Used == 0 { // The first figures can take a minute.
+				used = fmt.Sprintf("%g GPU hours a month, with no usage reported yet", b.GPUHours)
+			}
+			parts = append(parts, used)
 			if b.Used >= b.GPUHours {
 				parts, tone = append(parts, "goes last"), output.ToneWaiting
 			}

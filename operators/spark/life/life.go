@@ -43,6 +43,8 @@ type Seen struct {
 	QueueStartTimeout *time.Duration
 	// StartObstacle reads the driver pod's events, and returns why the pod does not start. The function may be nil.
 	StartObstacle func() string
+	// Eviction reads the events of the current driver, and returns the scheduler's reason for its eviction, or "". It may be nil.
+	Eviction func() string
 	// DriverLog returns the end of the current driver's log. It may be nil.
 	DriverLog func() string
 	// MoreMemory is like plan.MoreMemory. It may be nil.

@@ -2,6 +2,7 @@ package life
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -9,7 +10,18 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/spark/report"
 )
+
+// withEviction replaces the message for a lost driver with the scheduler's reason, if there is one.
+func (l *life) withEviction(message string) string {
+	if l.Eviction != nil {
+		if why := l.Eviction(); why != "" {
+			return "driver was " + why
+		}
+	}
+	return message
+}
 
 // lose records that the cluster ended the current run. Each run is recorded only once. The driver is nil if its pod no
 // longer exists.
@@ -19,6 +31,11 @@ func (l *life) lose(driver *corev1.Pod) {
 		known.Count, known.Last = known.Count+1, id
 		known.DroppedByNode = driver != nil && podloss.DroppedByNode(driver)
 		l.step.Losses = &known
+	}
+	// The executors go with their driver, so advice on their eviction would not help.
+	if i := slices.IndexFunc(l.record.Losses, func(lost report.Loss) bool { return lost.Fault == report.Evicted }); i >= 0 {
+		l.record.Losses = slices.Delete(l.record.Losses, i, i+1)
+		l.storeRecord()
 	}
 }
 

@@ -152,3 +152,10 @@ func TestADriverThatTheKubeletEndsDoesNotSucceed(t *testing.T) {
 		}
 	}
 }
+
+func TestALostDriverHasTheReasonOfTheScheduler(t *testing.T) {
+	seen := Seen{App: submitted(v1beta2.ApplicationStateRunning, nil), Now: now, Eviction: func() string { return "evicted for a window" }}
+	if got := Next(seen).Status.AppState.ErrorMessage; got != "driver was evicted for a window" {
+		t.Errorf("got %q", got)
+	}
+}

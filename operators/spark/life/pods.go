@@ -25,7 +25,7 @@ func (l *life) watch() {
 	l.noteLostExecutors()
 	driver := CurrentDriver(l.App, l.Drivers)
 	if driver == nil {
-		l.fail(cause.Evicted, "driver pod is gone")
+		l.fail(cause.Evicted, l.withEviction("driver pod is gone"))
 		l.lose(driver)
 		return
 	}
@@ -69,7 +69,11 @@ func (l *life) watch() {
 			l.requeueAfter(left)
 			break
 		}
-		l.fail(l.diagnose(driver, exit))
+		code, why := l.diagnose(driver, exit)
+		if podloss.EvictedByAPI(driver) {
+			why = l.withEviction(why)
+		}
+		l.fail(code, why)
 		if lost(driver) {
 			l.lose(driver)
 		}
