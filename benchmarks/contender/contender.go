@@ -114,14 +114,19 @@ func writeManifest(spec *localcluster.Spec, dir, name string, content []byte) er
 	return nil
 }
 
-// mustExist checks that a user-supplied directory contains the expected files.
-func mustExist(flag, description string, files ...string) error {
+// locatedBy returns a contender whose files are in a directory that a flag names.
+func (c Contender) locatedBy(flag, dir, description string, files ...string) Contender {
+	if dir == "" {
+		c.Lacks = flag
+		return c
+	}
 	for _, file := range files {
 		if _, err := os.Stat(file); err != nil {
-			return fmt.Errorf("%s must be %s: %w", flag, description, err)
+			c.invalid = fmt.Errorf("%s must be %s: %w", flag, description, err)
+			break
 		}
 	}
-	return nil
+	return c
 }
 
 // Folders holds the build directories of schedulers that cannot be built from their Go modules. An empty field means

@@ -35,7 +35,6 @@ func kaiAt(source string) Contender {
 	c := Contender{
 		Name: name, About: "KAI Scheduler and its binder from --kai-dir, without consolidation; gangs only",
 		Components: []string{scheduler, binder}, Users: []string{name}, SchedulerName: scheduler, GangsOnly: true,
-		invalid: mustExist("--kai-dir", "a checkout of KAI Scheduler with the binaries bin/scheduler and bin/binder", files...),
 		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
 			cluster.Manifests = append(cluster.Manifests, files[2])
 			cluster.Programs = append(cluster.Programs,
@@ -65,10 +64,7 @@ func kaiAt(source string) Contender {
 		Groups: kaiGroups, Declare: declareKAI, Tenants: kaiTenants,
 		Join: func(p *corev1.Pod, g Gang) { p.Annotations = map[string]string{"pod-group-name": g.Name} },
 	}
-	if source == "" {
-		c.Lacks = "--kai-dir"
-	}
-	return c
+	return c.locatedBy("--kai-dir", source, "a checkout of KAI Scheduler with the binaries bin/scheduler and bin/binder", files...)
 }
 
 // declareKAI returns a preemptible PodGroup. By default, a gang with a priority of 100 or more is never preempted and

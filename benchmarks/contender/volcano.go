@@ -34,7 +34,6 @@ func volcanoAt(source string) Contender {
 	c := Contender{
 		Name: "volcano", About: "Volcano from the binaries in --volcano-dir",
 		Components: []string{scheduler, controllers}, Users: []string{user}, SchedulerName: "volcano",
-		invalid: mustExist("--volcano-dir", "a checkout of Volcano after make vc-scheduler vc-controller-manager", files...),
 		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
 			cluster.Manifests = append(cluster.Manifests, files[2], files[3])
 			cluster.Programs = append(cluster.Programs,
@@ -54,10 +53,7 @@ func volcanoAt(source string) Contender {
 		},
 		Groups: volcanoGroups, Declare: declareVolcano, Join: joinVolcano, Tenants: volcanoTenants,
 	}
-	if source == "" {
-		c.Lacks = "--volcano-dir"
-	}
-	return c
+	return c.locatedBy("--volcano-dir", source, "a checkout of Volcano after make vc-scheduler vc-controller-manager", files...)
 }
 
 // volcanoConfig returns the scheduler configuration for a scenario. Volcano's default configuration neither evicts pods

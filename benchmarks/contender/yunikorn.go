@@ -29,7 +29,6 @@ func yunikornAt(source string) Contender {
 		Name:       name,
 		About:      "YuniKorn from --yunikorn-dir, with gang scheduling style Hard; its web UI listens on port 9080 of all addresses",
 		Components: []string{name}, Users: []string{name}, SchedulerName: "yunikorn",
-		invalid: mustExist("--yunikorn-dir", "a checkout of yunikorn-k8shim after make scheduler", binary),
 		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
 			cluster.Programs = append(cluster.Programs, localcluster.ProgramSpec{
 				Name: name, User: name, Binary: binary, Env: []string{"KUBECONFIG=$KUBECONFIG", "NAMESPACE=yunikorn"},
@@ -42,10 +41,7 @@ func yunikornAt(source string) Contender {
 		},
 		Join: joinYuniKorn,
 	}
-	if source == "" {
-		c.Lacks = "--yunikorn-dir"
-	}
-	return c
+	return c.locatedBy("--yunikorn-dir", source, "a checkout of yunikorn-k8shim after make scheduler", binary)
 }
 
 // taskGroup is YuniKorn's description of one role of an application.

@@ -29,11 +29,11 @@ func (r *report) addPlots(u usage, all []*series) error {
 		func(p *plot.Plot) error { return drawUtilization(p, u, all) },
 	} {
 		p := plot.New()
-		p.Legend.Top = true
+		p.Legend.Top, p.Legend.Left, p.Legend.XOffs, p.Legend.Padding = true, true, vg.Points(8), vg.Points(3)
 		if err := draw(p); err != nil {
 			return err
 		}
-		p.Y.Min, p.Y.Max = 0, p.Y.Max*1.25 // The legend needs room.
+		p.Y.Min, p.Y.Max = 0, p.Y.Max*1.35 // The legend needs room.
 		element, err := chart.SVG(p)
 		if err != nil {
 			return err

@@ -19,13 +19,13 @@ type group struct {
 	Waits []waits
 }
 
-// waits summarizes one series. IsWorse compares it with the series before it.
+// waits summarizes one series, and compares it with the series before it.
 type waits struct {
-	Mean, Median, P95 time.Duration
-	IsWorse           bool
+	Mean, Median, P95       time.Duration
+	IsMeanWorse, IsP95Worse bool
 }
 
-// A wait is worse if it rises by a tenth and by a second. Less than that is within the method's error.
+// isWorse reports whether a wait rises by more than a tenth, and by more than a second.
 func isWorse(before, after time.Duration) bool { return after-before > max(before/10, time.Second) }
 
 // comparableJobs returns the indexes of the jobs that start in every series.
@@ -46,7 +46,9 @@ func summarize(name string, jobs []int, all []*series) group {
 			values[k], sum = s.waits[i], sum+float64(s.waits[i])
 		}
 		w := waits{Mean: time.Duration(sum / float64(max(len(jobs), 1))), Median: meter.Quantile(values, .5), P95: meter.Quantile(values, .95)}
-		w.IsWorse = n > 0 && (isWorse(g.Waits[n-1].Mean, w.Mean) || isWorse(g.Waits[n-1].P95, w.P95))
+		if n > 0 {
+			w.IsMeanWorse, w.IsP95Worse = isWorse(g.Waits[n-1].Mean, w.Mean), isWorse(g.Waits[n-1].P95, w.P95)
+		}
 		g.Waits = append(g.Waits, w)
 	}
 	return g

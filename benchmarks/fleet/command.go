@@ -25,7 +25,7 @@ it has up to 67,000 pods, one node fails every minute, and 1,500 Spark applicati
 pods arrive together in the evening. With fewer nodes, the workload scales down and the
 simulation is much faster. The scheduler's state machine runs on a simulated clock.
 --speed accelerates everything except the scheduler's own timers, such as timeouts. The
-printed times refer to the day before acceleration.`,
+printed times refer to the day before acceleration, so they change only where a timer matters.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch {
@@ -51,9 +51,10 @@ printed times refer to the day before acceleration.`,
 evening burst: %s
 %.1f %% of all CPU time was used, %.2f %% by pods that were evicted or lost; %d jobs restarted
 longest time for which a running application lacked a pod: %s
-the simulation took %s
+the simulation took %s, with a day of %s
 `, d.Nodes, o.LostNodes, o.MostPods, burst,
-				100*o.Used, 100*o.Lost, o.Evicted, o.Lacked.Round(time.Second), time.Since(began).Round(100*time.Millisecond))
+				100*o.Used, 100*o.Lost, o.Evicted, o.Lacked.Round(time.Second), time.Since(began).Round(100*time.Millisecond),
+				d.in(24*time.Hour).Round(time.Millisecond))
 			return err
 		},
 	}

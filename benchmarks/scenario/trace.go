@@ -69,8 +69,8 @@ func OfSource(source Source) ([]Scenario, []string, error) {
 	if source.Name != name { // The results of a changed file must not be mixed with earlier ones.
 		name = fmt.Sprintf("%s-%08x", name, crc32.ChecksumIEEE(fmt.Append(nil, jobs)))
 	}
-	s := Scenario{Name: tracePrefix + name, Mode: Trace, Seconds: int(folded.In.Seconds()), Source: source}
-	s.Nodes = max(s.MinNodes(), int(math.Round(trace.Work(jobs).Seconds()/folded.In.Seconds()/NodeGPUs)))
+	s := Scenario{Name: tracePrefix + name, Mode: Trace, Nodes: 1, Seconds: int(folded.In.Seconds()), Source: source}
+	s.Nodes = max(s.MinNodes(), int(math.Round(s.Offered())))
 	declared := s
 	declared.Name, declared.Declared = declaredPrefix+name, true
 	return []Scenario{s, declared}, notes, nil

@@ -1,6 +1,9 @@
 package scenario
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -99,5 +102,26 @@ func TestTraceDescription(t *testing.T) {
 	}
 	if shape := sparkBurst().Shape(); shape != NodeShape {
 		t.Errorf("nodes of others are %s", shape)
+	}
+}
+
+func TestAnyHistoryFillsATraceScenario(t *testing.T) {
+	path, text := filepath.Join(t.TempDir(), "day.csv"), "submit;duration;gpus\n"
+	for i := range 2000 {
+		text += fmt.Sprintf("%d;3600;%d\n", 40*i, 1+i%3*12)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{path, "rare-gangs"} {
+		both, _, err := OfSource(Source{Name: name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, arrivals := both[1], both[1].Arrivals()
+		last := arrivals[len(arrivals)-1]
+		if len(arrivals) > maxGangs || last.At < 110*time.Second || last.Says != last.Runs || s.Nodes < s.MinNodes() || s.Offered() > 1.1 {
+			t.Errorf("%s has %d gangs until %+v, with a load of %.2f", s.Name, len(arrivals), last, s.Offered())
+		}
 	}
 }

@@ -119,8 +119,8 @@ const maxGPUs = 16_384
 
 // Load returns the GPU jobs of an embedded trace, a generated workload or a file.
 func Load(name string, o Options) (*History, error) {
-	if generate := generators[name]; generate != nil {
-		return &History{Jobs: generate()}, nil
+	if m, isGenerated := generators[name]; isGenerated {
+		return &History{Jobs: m.generate()}, nil
 	}
 	if slices.Contains(Clusters(), name) {
 		jobs, err := Of(name)

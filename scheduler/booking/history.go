@@ -110,7 +110,9 @@ func (h *History) Longest(application Class) time.Duration {
 	if r == nil || len(r.took) < minRuns {
 		return 0
 	}
-	last := slices.Sorted(slices.Values(r.took[max(len(r.took)-lastRuns, 0):]))
+	var buffer [lastRuns]time.Duration // Each forecast asks for every running gang.
+	last := append(buffer[:0], newest(r.took, lastRuns)...)
+	slices.Sort(last)
 	longest, median := last[len(last)-1], last[(len(last)-1)/2]
 	if longest > erratic*median {
 		return 0
