@@ -70,7 +70,7 @@ spec:
               leadTime:
                 description: |-
                   LeadTime is how long before the start the nodes stop taking workloads whose runtime is unknown. Defaults to 24h, or to half
-                  of the time between two occurrences if that is shorter.
+                  of the time since the previous occurrence if that is shorter.
                 maxLength: 32
                 type: string
               nodeSelector:
