@@ -163,7 +163,7 @@ func (g *group) asOccupant(r *WindowRecord) Occupant {
 
 func (g *group) describeStay() string {
 	owner, why := g.decl.Owner, "is not preemptible"
-	if g.decl.RunsForever {
+	if g.decl.RunsForever || g.decl.IsVM {
 		why = "does not end by itself"
 	}
 	return fmt.Sprintf("%s %s/%s %s, and stays on the nodes: stop or move it", owner.Kind, owner.Namespace, owner.Name, why)
@@ -280,7 +280,7 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 		return []string{"The window " + w.Name + " recurs after " + gang.Duration(w.LongestGap()) + ", which is too short for the job."}, ""
 	case g.phase != Waiting || w.State != window.Upcoming:
 		return nil, ""
-	case g.decl.RunsForever:
+	case g.decl.RunsForever, g.decl.IsVM:
 		return []string{"It does not end by itself, so it would still run when the window begins."}, ""
 	case s.Runtime > 0:
 		return []string{"Its runtime of " + gang.Duration(s.Runtime.Round(time.Second)) + " does not end before the window."}, ""

@@ -51,9 +51,10 @@ func noteWindowsOf(m *Machine, n *cluster.Node) {
 	}
 }
 
-// staysInWindows reports whether windows do not evict a gang. An administrator chooses when services, VMs and notebooks move.
+// staysInWindows reports whether windows do not evict a gang. An administrator chooses when services and VMs move.
 func (g *group) staysInWindows() bool {
-	return g.decl.RunsForever || g.isNonPreemptible() || g.phase == Waiting && g.wantsNonPreemptible()
+	willBeNonPreemptible := g.phase == Waiting && g.wantsNonPreemptible()
+	return g.decl.RunsForever || g.decl.IsVM || g.isNonPreemptible() || willBeNonPreemptible
 }
 
 // stay describes a gang for package window.

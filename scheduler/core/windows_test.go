@@ -173,6 +173,9 @@ func TestAWindowIsCheckedAgainstTheWorkloadsOnItsNodes(t *testing.T) {
 	g := c.Gangs[service.id()]
 	g.RunsForever = true
 	c.Declare(g)
+	g = c.Gangs[c.submit(onePod("vm", "team", 1, 0, "n1")).id()]
+	g.IsVM = true
+	c.Declare(g)
 	c.addWindow(30*time.Minute, time.Hour, []string{"team", "saves"}, "n1")
 	describe := func(nodes ...string) (text string) {
 		r := core.CheckWindow(c.Machine, window.Window{State: window.Upcoming, Nodes: onNodes(gang.Shape{}, nodes...).Affinity[0]})
@@ -181,7 +184,7 @@ func TestAWindowIsCheckedAgainstTheWorkloadsOnItsNodes(t *testing.T) {
 		}
 		return fmt.Sprint(text, r.Start.Sub(c.Now).Round(time.Minute), " ", r.EmptyAt.Equal(r.Start), " ", len(r.Conflicts))
 	}
-	if got, want := describe("n0")+", "+describe("n1", "missing"), "Ends Evicted 1h0m0s true 0, Stays 1m0s false 2"; got != want {
+	if got, want := describe("n0")+", "+describe("n1", "missing"), "Ends Evicted 59m0s true 0, Stays Stays 1m0s false 2"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	c.addWindow(time.Minute, time.Hour, nil, "n1")

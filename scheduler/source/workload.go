@@ -94,6 +94,7 @@ func memberDeclaration(p *v1.Pod) declaration {
 		d.broken = readAnnotations(p.Annotations, &d.gang)
 		readPod(p, &d.gang)
 		d.gang.RunsForever = neverEnds(p, w.owner)
+		d.gang.IsVM = w.owner.Kind == "LightVM" && w.owner.APIVersion == v1alpha1.GroupVersion.String()
 	}
 	return d
 }

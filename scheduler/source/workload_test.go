@@ -105,6 +105,9 @@ func TestAlwaysRestartedPodIsAService(t *testing.T) {
 			t.Errorf("%s never ends: %t", name, got)
 		}
 	}
+	if vm := newPod("p", of("muster.sh/v1alpha1", "LightVM"), gangMembers("1")); !memberDeclaration(vm).gang.IsVM {
+		t.Error("the pod of a LightVM is not a VM")
+	}
 }
 
 func TestWorkloads(t *testing.T) {

@@ -173,6 +173,9 @@ func scarcity(queues []branch, name string) float64 {
 			deserved += amountOf(q.Deserved, name)
 		}
 	}
+	if workload.IsGPU(name) { // The static shares of a few GPUs can all be rounded to 0.
+		deserved = max(deserved, 1)
+	}
 	if deserved == 0 {
 		return 0
 	}

@@ -41,7 +41,8 @@ func NewDrainCommand(c *apiclient.Caller) *cobra.Command {
 
 By default, the window begins once the jobs with a runtime or a time limit have ended, and at once if there are none. All
 other jobs get their queue's notice, and are evicted as whole gangs. If one of them would not run again, you need --force.
-Services, VMs, notebooks and non-preemptible jobs stay. Run "kubectl drain" afterwards for those and for the pods outside queues.
+Notebooks restart elsewhere, and their kernels lose their state.
+Services, VMs and non-preemptible jobs stay. Run "kubectl drain" afterwards for those and for the pods outside queues.
 
 The nodes stay empty until --duration has passed, or until you run "muster window delete".`,
 		Example: "  muster drain node-1 node-2 --dry-run\n  muster drain node-1 --start 2h --wait\n" +

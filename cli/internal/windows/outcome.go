@@ -30,8 +30,9 @@ type outcome struct {
 	// endsBy is the time at which a limit ends the workload, if any.
 	endsBy time.Time
 	// failure is the reason why the workload fails if it is evicted. mayFail is true if that depends on another project's operator.
-	failure string
-	mayFail bool
+	failure    string
+	mayFail    bool
+	isNotebook bool
 }
 
 // outcomesOf returns the outcomes for the workloads on the nodes of a window, the most serious first. A workload that the user
@@ -80,6 +81,7 @@ func (o *outcome) complete(pod *corev1.Pod, job *jobview.Job) {
 	switch owner := metav1.GetControllerOf(pod); {
 	case job != nil:
 		o.name, o.endsBy, o.failure, o.mayFail = job.Name(), job.EndsBy(pod), job.WhyEvictionFails(), job.Kind.External
+		o.isNotebook = job.Kind == jobview.Notebook
 	case owner == nil:
 		o.failure = "no controller re-creates its pods"
 	case owner.Kind == "ReplicaSet" && pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] != "":
@@ -120,6 +122,8 @@ func (o *outcome) String() string {
 		return "is evicted at " + at + ", and fails: " + o.failure
 	case o.Fate == explainv1.FateEvicted && o.mayFail:
 		return "is evicted at " + at + ", and can fail, depending on its restart policy"
+	case o.Fate == explainv1.FateEvicted && o.isNotebook:
+		return "is evicted at " + at + ", and restarts without the state of its kernels"
 	case o.Fate == explainv1.FateEvicted:
 		return "is evicted at " + at + ", and waits again"
 	case o.Fate == explainv1.FateShrinks:
