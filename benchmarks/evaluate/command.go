@@ -142,7 +142,7 @@ func (o *options) run(c *cobra.Command) error {
 	if err := page.Execute(&html, r); err != nil {
 		return err
 	}
-	if err := os.WriteFile(o.out, html.Bytes(), 0o644); err != nil { //nolint:gosec // The report is meant to be shared.
+	if err := os.WriteFile(o.out, html.Bytes(), 0o644); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), "\nThe report is in %s. It also lists what the model ignores.\n", o.out)

@@ -38,7 +38,7 @@ var ignored = []string{
 	"Work that is not in the history: services, DaemonSets, skipped rows, and jobs that were cancelled while they waited.",
 	"The time to pull images and to start and stop pods. A job's runtime does not depend on its nodes.",
 	"Node selectors, taints, GPU models, flavors, topology, NUMA nodes, volumes and licenses.",
-	"Priorities, and limits that are not in the file of queues, such as those of a Slurm QOS.",
+	"Priorities, and limits that are not in the file of queues, such as the limits of a Slurm QOS.",
 	"The reactions of users. Each job arrives at its original time, even if it depended on a job that now ends at another time.",
 	"Elastic jobs. The pods of a job are equal and start together, which only approximates Spark.",
 	"Checkpoints. An evicted job starts again from its beginning, and the lost time counts as waiting.",

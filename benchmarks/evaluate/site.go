@@ -161,7 +161,7 @@ func (s *site) addNodesOfFile(path string) error {
 	return nil
 }
 
-// setQueues replaces the queues with those of a file.
+// setQueues reads the queues from a file.
 func (s *site) setQueues(path string) error {
 	objects, err := readObjects(path, "Queue")
 	if err != nil {

@@ -131,16 +131,16 @@ func TestAFaultyRowIsCountedWithItsReason(t *testing.T) {
 func TestAFileThatCouldBeMisreadIsRefused(t *testing.T) {
 	const head = "submit,duration,gpus\n"
 	for text, want := range map[string]string{
-		"":                                   "no line names the columns",
-		"submit;gpus\n1;1":                   "lacks the columns start and end, or a column duration",
-		head:                                 "has no jobs",
-		head + "1,1,x":                       "skipped 1 row: gpus is not a number",
-		head + "01/02/2030 08:00,1,1":        "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
-		head + "47000.25,1,1":                "day numbers of a spreadsheet",
-		head + "1,1,1\n2030-01-31,1,1":       "remove the rows with wrong dates",
-		head + "1,1,1\n\"2,1,1\n3,1,1\n":     "line 3 has a quote that is not closed",
-		`{"items":[{"kind":"Job"}]}`:         "use the responses of GET /v1/jobs",
-		"submit;duration;gpus\n1;1.200;1\n ": "duration is not a duration",
+		"":                                "no line names the columns",
+		"submit;gpus\n1;1":                "lacks the columns start and end, or a column duration",
+		head:                              "has no jobs",
+		head + "1,1,x":                    "skipped 1 row: gpus is not a number",
+		head + "01/02/2030 08:00,1,1":     "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
+		head + "47000.25,1,1":             "day numbers of a spreadsheet",
+		head + "1,1,1\n2030-01-31,1,1":    "remove the rows with wrong dates",
+		head + "1,1,1\n\"2,1,1\n3,1,1\n":  "line 3 has a quote that is not closed",
+		`{"items":[{"kind":"Job"}]}`:      "use the responses of GET /v1/jobs",
+		"submit;duration;gpus\n1;1.200;1": "duration is not a duration",
 	} {
 		if _, err := Read([]byte(text), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)

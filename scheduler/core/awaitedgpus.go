@@ -143,17 +143,9 @@ func awaitsGPUsOf(m *Machine, g, holder *group, nodes []string) bool {
 	})
 }
 
-// DescribeIdlePolicy names a queue that would release idle GPUs on the nodes of a waiting gang. It is too slow for lists of gangs.
-func DescribeIdlePolicy(m *Machine, id gang.ID) []string {
-	if g := m.groups[id]; g != nil {
-		return describeIdlePolicy(m, g, g.verdictCode())
-	}
-	return nil
-}
-
-func describeIdlePolicy(m *Machine, g *group, code gang.Code) []string {
-	lacksCapacity := waitsForTurn(code) || code == gang.AtLimit
-	if !lacksCapacity || g.phase != Waiting || !m.queues.HasIdleTimeouts() || !g.need().sum().HasGPUs() {
+// describeIdlePolicy names a queue that would release idle GPUs on the nodes of a waiting gang.
+func describeIdlePolicy(m *Machine, g *group) []string {
+	if !m.queues.HasIdleTimeouts() || !g.need().sum().HasGPUs() {
 		return nil
 	}
 	for _, id := range ordered.Keys(m.book.GangsOn(m.reachOf(g).Nodes(m.book))) {

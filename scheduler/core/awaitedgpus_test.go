@@ -34,7 +34,8 @@ func TestGPUsAreAwaitedOnlyByAGangThatTheirReleaseWouldHelp(t *testing.T) {
 		if got := core.GPUsOf(c.Machine, holder.id()); got != want {
 			t.Errorf("a gang that %s: got %+v, want %+v", name, got, want)
 		}
-		if got := core.DescribeIdlePolicy(c.Machine, waiter.id()); test.isAwaited && len(got) != 1 || name == "lacks another node" && got != nil {
+		got := core.DescribeOutlook(c.Machine, waiter.id(), core.Estimate{})
+		if test.isAwaited && len(got) != 1 || name == "lacks another node" && len(got) > 0 {
 			t.Errorf("a gang that %s is told %q", name, got)
 		}
 	}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -39,6 +40,22 @@ func (m *Machine) Later(id gang.ID) Estimate {
 		return Estimate{At: start.Estimate}
 	}
 	return estimate
+}
+
+// DescribeOutlook names the policies that can change the start of a waiting gang, given the result of Later. It is too slow for lists.
+func DescribeOutlook(m *Machine, id gang.ID, e Estimate) []string {
+	g := m.groups[id]
+	if g == nil || g.phase != Waiting {
+		return nil
+	}
+	return describeOutlook(m, g, g.verdictCode(), cmp.Or(e.At, m.startOf(g).At))
+}
+
+func describeOutlook(m *Machine, g *group, code gang.Code, start time.Time) []string {
+	if !waitsForTurn(code) && code != gang.AtLimit {
+		return nil
+	}
+	return slices.Concat(describeLaterWindows(m, g, start), describeIdlePolicy(m, g))
 }
 
 // estimate simulates the starts of the gangs ahead of g, and then the start of g, whose verdict has the given code. It

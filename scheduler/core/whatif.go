@@ -142,7 +142,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
 	}
 	f.Verdict = m.withLimitsOfNodes(g, f.Verdict).Add(g.describeOrder(f.Verdict.Code)...).Add(g.describeUnknownFlavors()...)
-	f.Verdict = f.Verdict.Add(describeIdlePolicy(m, g, f.Verdict.Code)...)
+	f.Verdict = f.Verdict.Add(describeOutlook(m, g, f.Verdict.Code, f.Start.At)...)
 	return f
 }
 

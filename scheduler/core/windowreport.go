@@ -218,20 +218,20 @@ func countBookingsIn(m *Machine, r *WindowRecord) (count int) {
 	return count
 }
 
-// closedWindows returns the windows that keep a gang off nodes which suit it, earliest first.
-func closedWindows(m *Machine, g *group) (closed []*window.Window) {
+// closedWindows returns the windows that keep a gang off nodes which suit it by a time, earliest first.
+func closedWindows(m *Machine, g *group, at time.Time) (closed []*window.Window) {
 	if len(m.windows.Current) == 0 {
 		return nil
 	}
 	s := g.stay()
 	for _, node := range m.reachOf(g).Nodes(m.book) {
 		for _, w := range m.windows.On(node) {
-			if s.IsClosed(w, m.now) && !slices.Contains(closed, w) {
+			if s.IsClosed(w, at) && !slices.Contains(closed, w) {
 				closed = append(closed, w)
 			}
 		}
 	}
-	slices.SortStableFunc(closed, func(a, b *window.Window) int { return a.Start.Compare(b.Start) })
+	slices.SortStableFunc(closed, byStart)
 	return closed
 }
 
@@ -240,15 +240,16 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 {
 		return v
 	}
-	closed := closedWindows(m, g)
+	closed := closedWindows(m, g, m.now)
 	if len(closed) == 0 {
 		return v
 	}
-	list := closed[0].String()
-	if more := len(closed) - 1; more > 0 {
-		list = fmt.Sprintf("%s and %d more", closed[0].Name, more)
+	list := listWindows(closed)
+	worst := closed[len(closed)-1]
+	if i := slices.IndexFunc(closed, g.stay().ExceedsGaps); i >= 0 {
+		worst = closed[i]
 	}
-	evidence, fix := g.describeStayUntil(closed[len(closed)-1])
+	evidence, fix := g.describeStayUntil(worst)
 	if v.Code == gang.InWindow && g.phase == Waiting && exceedsAllGaps(g, closed) {
 		v.Unplaceable = true
 		fix = "Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
@@ -261,6 +262,33 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	}
 	v.Words.Summary, v.Words.Fix = "waiting for nodes that are reserved by the window "+list, fix
 	return v.Add(evidence...)
+}
+
+// describeLaterWindows names the windows that close nodes to a waiting gang between now and its expected start, and the reservations
+// that could let it start sooner.
+func describeLaterWindows(m *Machine, g *group, start time.Time) (sentences []string) {
+	s := g.stay()
+	later := slices.DeleteFunc(closedWindows(m, g, start), func(w *window.Window) bool { return s.IsClosed(w, m.now) })
+	if len(later) > 0 {
+		sentences = []string{"Before its start, some of its nodes are reserved by the window " + listWindows(later) + "."}
+	}
+	own := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
+		isTooLate := !start.IsZero() && w.Start.After(start)
+		return w.State != window.Upcoming || !s.Owns(w) || isTooLate
+	})
+	if slices.SortStableFunc(own, byStart); len(own) > 0 {
+		sentences = append(sentences, "It can start sooner in its queue's reservation "+listWindows(own)+", which estimates ignore.")
+	}
+	return sentences
+}
+
+func byStart(a, b *window.Window) int { return a.Start.Compare(b.Start) }
+
+func listWindows(all []*window.Window) string {
+	if more := len(all) - 1; more > 0 {
+		return fmt.Sprintf("%s and %d more", all[0], more)
+	}
+	return all[0].String()
 }
 
 // exceedsAllGaps reports whether none of the windows ever opens its nodes to a gang.
@@ -290,7 +318,7 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 
 // startAfterWindows describes the start of a gang that waits for windows to end. The gang has no booking until then.
 func startAfterWindows(m *Machine, g *group) *Start {
-	switch closed := closedWindows(m, g); {
+	switch closed := closedWindows(m, g, m.now); {
 	case exceedsAllGaps(g, closed):
 		return &Start{Unknown: "it does not fit between two occurrences of a window"}
 	case len(closed) == 1 && !closed[0].End.IsZero():

@@ -1,9 +1,11 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -65,8 +67,10 @@ func (g *group) stay() *window.Stay {
 		s.Notice = queues.Notice(name)
 	}
 	if g.phase == Waiting {
-		s.Runtime, s.Since = g.expectedRuntime(), g.decl.Created
+		s.Runtime, s.Since = cmp.Or(g.expectedRuntime(), g.decl.TimeLimit), g.decl.Created
 	} else if end, known := g.expectedEnd(); known && end.After(g.now) {
+		s.End = end
+	} else if end = g.launched.Add(booking.Startup + g.decl.TimeLimit); g.decl.TimeLimit > 0 && end.After(g.now) {
 		s.End = end
 	}
 	return s

@@ -343,3 +343,36 @@ func TestAWaitingJobNamesTheNextOccurrence(t *testing.T) {
 		t.Errorf("got %q during %s", last, &c.Windows[0])
 	}
 }
+
+func TestAWindowThatDelaysALaterStartIsNamed(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.submit(onePod("short", "team", 8, 2*time.Hour, "n0"))
+	c.submit(onePod("long", "team", 8, 3*time.Hour, "n1"))
+	waiter := c.submit(onePod("waiter", "team", 8, time.Hour))
+	w := c.addWindow(125*time.Minute, time.Hour, nil, "n0")
+	c.run(time.Minute)
+	explained := core.DescribeOutlook(c.Machine, waiter.id(), c.Machine.Later(waiter.id()))
+	predicted := c.predict(new(onePod("", "team", 8, time.Hour))).Verdict
+	if !strings.Contains(fmt.Sprint(explained), w.String()) || !strings.Contains(predicted.String(), w.String()) {
+		t.Errorf("got %q and %q", explained, predicted.String())
+	}
+	own := c.addWindow(time.Hour, time.Hour, []string{"team"}, "n1")
+	if got := fmt.Sprint(core.DescribeOutlook(c.Machine, waiter.id(), core.Estimate{})); !strings.Contains(got, "reservation "+own.String()) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAJobWithATimeLimitRunsBeforeAWindow(t *testing.T) {
+	c := newWindowSite(t, 1)
+	c.addWindow(50*time.Minute, time.Hour, nil)
+	for _, limit := range []time.Duration{30 * time.Minute, time.Hour} {
+		g := c.Gangs[c.submit(onePod(limit.String(), "team", 1, 0)).id()]
+		g.TimeLimit = limit
+		c.Declare(g)
+	}
+	c.run(time.Minute)
+	c.want(1, 0)
+	if r := core.CheckWindow(c.Machine, c.Windows[0]); len(r.Occupants) != 1 || r.Occupants[0].Fate != core.EndsInTime {
+		t.Errorf("got %+v", r)
+	}
+}

@@ -22,17 +22,18 @@ func (a *API) addOutlook(r *http.Request, id gang.ID, g *v1.Gang) error {
 	var way core.Timeline
 	var estimate core.Estimate
 	var quota *core.QuotaUse
-	var idlePolicy []string
+	var policies []string
 	err := a.Query(r.Context(), func(m *core.Machine) {
 		a.searchAllowance.spend(a.Now, func() {
-			way, estimate, quota, idlePolicy = m.Way(id), m.Later(id), m.QuotaUse(id), core.DescribeIdlePolicy(m, id)
+			way, estimate, quota = m.Way(id), m.Later(id), m.QuotaUse(id)
+			policies = core.DescribeOutlook(m, id, estimate)
 		})
 	})
 	if err != nil {
 		return err
 	}
 	setEstimate(g.Start, estimate)
-	g.Verdict.Evidence = append(g.Verdict.Evidence, idlePolicy...)
+	g.Verdict.Evidence = append(g.Verdict.Evidence, policies...)
 	for _, p := range way.Placings {
 		g.Start.Placings = append(g.Start.Placings, v1.Placing(p))
 	}

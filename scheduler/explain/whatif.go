@@ -168,7 +168,7 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 		}
 		g.Roles = append(g.Roles, gang.Role{Name: m.Role, Min: m.Count, Max: m.Count, Expected: true, Shape: shape})
 		declared, _ := a.Settings(m)
-		g.Runtime = max(g.Runtime, declared.Runtime)
+		g.Runtime, g.TimeLimit = max(g.Runtime, declared.Runtime), max(g.TimeLimit, declared.TimeLimit)
 		if listed, err := flavors.Listed(m.Template.Annotations, v1alpha1.FlavorsAnnotation); err != nil {
 			return g, invalid("members[%d].template: %v", i, err)
 		} else if g.Flavors == nil {

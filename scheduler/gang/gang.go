@@ -90,6 +90,8 @@ type Gang struct {
 	OwnerIsPeer bool `json:"ownerIsPeer,omitempty"`
 	// RunsForever is true for a service: a gang that never finishes, because its pods are restarted whenever they end.
 	RunsForever bool `json:"endless,omitempty"`
+	// TimeLimit is the time after which the gang's controller ends it, or zero. Only windows use it, because it is often generous.
+	TimeLimit time.Duration `json:"timeLimit,omitempty"`
 	// IsVM is true for the pod of a LightVM.
 	IsVM bool `json:"vm,omitempty"`
 	// Runtime is the maximum run time that the owner declares, or zero if none is declared.

@@ -31,6 +31,7 @@ func readAnnotations(annotations map[string]string, g *gang.Gang) error {
 	if g.Runtime, err = positiveTime(annotations, v1alpha1.RuntimeAnnotation); err != nil {
 		return err
 	}
+	g.TimeLimit, _ = timespan.Parse(annotations[v1alpha1.TimeLimitAnnotation]) // The operators report an invalid value.
 	if g.Application = annotations[v1alpha1.ApplicationAnnotation]; len(g.Application) > maxApplicationName {
 		return fmt.Errorf("the annotation %s=%.64q… is longer than %d characters; choose a shorter name",
 			v1alpha1.ApplicationAnnotation, g.Application, maxApplicationName)

@@ -58,12 +58,11 @@ The nodes stay empty until --duration has passed, or until you run "muster windo
 	}
 	r.addFlags(cmd)
 	cmd.Flags().StringVar(&r.window.Name, "name", "", "name of the window (default: drain-NODE, or a generated name)")
-	cmd.Flags().BoolVar(&r.mayFailJobs, "force", false, "also evict jobs that will fail as a result")
 	return cmd
 }
 
 func newCreateCommand(c *apiclient.Caller) *cobra.Command {
-	r := creation{mayFailJobs: true}
+	var r creation
 	cmd := &cobra.Command{
 		Use: "create NAME [NODE...]", Short: "Plan maintenance, or reserve nodes for queues", Args: cobra.MinimumNArgs(1),
 		Long: `Create a window, and print its conflicts and the jobs that it will evict. Without --queue, it is for maintenance: see
@@ -91,6 +90,7 @@ func (r *creation) addFlags(cmd *cobra.Command) {
 	f.StringVar(&spec.TimeZone, "time-zone", "", "time zone of the start, such as Europe/Paris (default UTC)")
 	f.StringVar(&spec.Duration, "duration", "", "length of the window, such as 4h (default: until it is deleted)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only print the conflicts and the affected jobs")
+	f.BoolVar(&r.mayFailJobs, "force", false, "also evict jobs that will fail as a result")
 	f.BoolVar(&r.wait, "wait", false, "wait until the window has begun and its nodes are free")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
 }

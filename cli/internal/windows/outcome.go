@@ -173,7 +173,7 @@ func (w *workloads) list(ctx context.Context, into client.ObjectList, options ..
 	return !apierrors.IsForbidden(err)
 }
 
-// podsOf returns the pods of all namespaces, or else those of the window's workloads' namespaces.
+// podsOf returns all pods. If the user may not list them, it lists the namespaces of the window's workloads.
 func (w *workloads) podsOf(ctx context.Context, window *explainv1.Window) map[client.ObjectKey]*corev1.Pod {
 	pods := map[client.ObjectKey]*corev1.Pod{}
 	add := func(namespace string) bool {

@@ -10,7 +10,9 @@ import (
 
 // localPrograms lists the binaries in the local cluster's archive: muster-local, the helper binaries that muster-local
 // looks for in its own directory, the muster CLI, and muster-bench.
-var localPrograms = []string{"muster-local", "muster-cni", "muster-notebook", "muster-vm", "muster-registry", withC, "muster", "muster-bench"}
+var localPrograms = []string{
+	"muster-local", "muster-cni", "muster-notebook", "muster-vm", "muster-registry", withC, "muster", "muster-bench",
+}
 
 // packLocal builds muster-local and its helper binaries for a Linux platform, and packs them into an archive.
 func (p Package) packLocal(ctx context.Context, platform v1.Platform) error {

@@ -82,7 +82,7 @@ func initialMembers(job *jobview.Job, options SparkOptions) ([]explainv1.Members
 // withGangSettings returns a copy of a template with the runtime, flavors and priority that a TFJob sets for all its pods.
 func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) corev1.PodTemplateSpec {
 	template := original.DeepCopy()
-	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.FlavorsAnnotation} {
+	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.TimeLimitAnnotation, v1alpha1.FlavorsAnnotation} {
 		if value := job.Annotations[key]; value != "" {
 			metav1.SetMetaDataAnnotation(&template.ObjectMeta, key, value)
 		}

@@ -26,7 +26,7 @@ func (s *fixture) requireOutput(command string, want ...string) {
 	s.t.Helper()
 	var out bytes.Buffer
 	root := cli.NewRoot("muster")
-	root.SetArgs(append(strings.Fields(command), "--kubeconfig", s.c.Kubeconfig()))
+	root.SetArgs(append([]string{"--kubeconfig", s.c.Kubeconfig()}, strings.Fields(command)...))
 	root.SetOut(&out)
 	if err := root.ExecuteContext(s.ctx); err != nil {
 		fmt.Fprint(&out, "error: ", err)
@@ -127,4 +127,15 @@ func TestIdleGPUsGoToAWaitingJob(t *testing.T) {
 	s.run("next", 1)
 	s.run("busy", 1)
 	s.requireOutput("status idle", "Suspended", "muster resume job/idle")
+}
+
+func TestAJobWithATimeLimitStartsBeforeAWindow(t *testing.T) {
+	ctx, c := testcluster.Start(t, testcluster.Spec{Scheduler: testcluster.Muster, Nodes: 1, Shape: "cpu=8,memory=64Gi"})
+	s := &fixture{t: t, ctx: ctx, c: c}
+	s.createQueue("lab", "", "default")
+	s.requireOutput("window create all --selector= --start 3h --duration 1h", "created")
+	s.requireOutput("submit script --name unlimited --queue lab --image simulated -- true", "unlimited")
+	s.awaitEvent("unlimited", "GangInWindow", "reserved by the window all")
+	s.requireOutput("submit script --name limited --queue lab --image simulated --time-limit 1h -- true", "limited")
+	s.run("limited", 1)
 }
