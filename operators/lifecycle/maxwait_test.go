@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/after"
@@ -49,6 +51,26 @@ func TestMaxWait(t *testing.T) {
 	} {
 		if left, over := remainingWait(observe(tc.kind, tc.job), made.Add(tc.at)); left != tc.left || over != tc.over {
 			t.Errorf("%s: got %s left, exceeded: %t", name, left, over)
+		}
+	}
+}
+
+func TestAnEvictionDoesNotRestartTheMaximumWait(t *testing.T) {
+	job := &batchv1.Job{Status: batchv1.JobStatus{StartTime: &metav1.Time{Time: time.Unix(1000, 0)}, Ready: ptr.To[int32](1)}}
+	job.Namespace, job.Name, job.Annotations = "team", "job", map[string]string{v1alpha1.MaxWaitAnnotation: "10m"}
+	r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(job).Build(), kind: jobview.BatchJob}
+	w, err := r.checkWait(t.Context(), observe(r.kind, job))
+	if err = errors.Join(err, r.recordStart(t.Context(), observe(r.kind, job), w)); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Client.Get(t.Context(), client.ObjectKeyFromObject(job), job); err != nil {
+		t.Fatal(err)
+	}
+	job.Status.Ready = nil
+	for since, want := range map[int64]bool{1000: false, 2000: true} { // A resumed job has a new start time.
+		job.Status.StartTime.Time = time.Unix(since, 0)
+		if w, err := r.checkWait(t.Context(), observe(r.kind, job)); err != nil || w.expired != want {
+			t.Errorf("since %d: got %+v and %v", since, w, err)
 		}
 	}
 }

@@ -20,7 +20,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/cause"
@@ -81,21 +80,17 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			return ctrl.Result{}, unlessStale(err) // The update triggers the next reconciliation.
 		}
 	}
-	left, expired := remainingWait(job, time.Now())
-	if expired && job.run.Starting { // The job's pods may be running, although none is ready.
-		first, err := r.firstPodStart(ctx, &job.Job, job.run.Since)
-		if err != nil {
-			return ctrl.Result{}, err
-		}
-		expired = first.IsZero()
+	maxWait, err := r.checkWait(ctx, job)
+	if err != nil {
+		return ctrl.Result{}, unlessStale(err)
 	}
 	switch {
-	case expired:
+	case maxWait.expired:
 		why := "it has not started within " + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
 		return ctrl.Result{}, unlessStale(r.cancel(ctx, o, cause.MaxWaitExceeded, "CancelledAfterWait", why))
 	case after.Holds(o):
 		recheck, err := r.wait(ctx, job)
-		return ctrl.Result{RequeueAfter: starttimeout.Sooner(left, recheck)}, unlessStale(err)
+		return ctrl.Result{RequeueAfter: starttimeout.Sooner(maxWait.left, recheck)}, unlessStale(err)
 	}
 	runtimeLeft, err := r.limit(ctx, job, time.Now())
 	if err != nil {
@@ -105,7 +100,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if err != nil {
 		return ctrl.Result{}, unlessStale(err)
 	}
-	return ctrl.Result{RequeueAfter: starttimeout.Sooner(next, starttimeout.Sooner(left, runtimeLeft))}, nil
+	next = starttimeout.Sooner(next, starttimeout.Sooner(maxWait.left, runtimeLeft))
+	return ctrl.Result{RequeueAfter: next}, unlessStale(r.recordStart(ctx, job, maxWait))
 }
 
 // unblockSchedule ends a cancelled Job if its CronJob forbids concurrent runs, so that the next run can start. It also
@@ -123,25 +119,6 @@ func (r *Reconciler) unblockSchedule(ctx context.Context, job *observed) error {
 		return nil
 	}
 	return r.patch(ctx, run, jobview.EndRun(), map[string]any{bookkeeping.OriginalSpec: jobview.OriginalSpec(run.(*batchv1.Job))})
-}
-
-// remainingWait returns how much longer a job may wait to start, and whether its maximum wait has expired. It returns
-// zero and false if no maximum applies.
-func remainingWait(job *observed, now time.Time) (left time.Duration, expired bool) {
-	o, run := job.Object, job.run
-	maxWait, err := timespan.Parse(o.GetAnnotations()[v1alpha1.MaxWaitAnnotation])
-	if err != nil || job.Phase() != jobview.Queued || run.Begun || run.Suspended && !after.Holds(o) {
-		return 0, false
-	}
-	since := run.Since
-	if since.IsZero() {
-		since = o.GetCreationTimestamp().Time
-	}
-	if resumed := after.StateOf(o).Resumed; resumed.After(since) {
-		since = resumed
-	}
-	left = since.Add(maxWait).Sub(now)
-	return max(left, 0), left <= 0
 }
 
 // cancel suspends a job, marks the job as cancelled, and records an event with the given reason. A job that is a single

@@ -250,10 +250,6 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 		worst = closed[i]
 	}
 	evidence, fix := g.describeStayUntil(worst)
-	if v.Code == gang.InWindow && g.phase == Waiting && exceedsAllGaps(g, closed) {
-		v.Unplaceable = true
-		fix = "Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
-	}
 	if v.Code != gang.InWindow {
 		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
 	}
@@ -261,6 +257,10 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 		fix = "Ask an administrator when the window will end. The job keeps its position in the queue."
 	}
 	v.Words.Summary, v.Words.Fix = "waiting for nodes that are reserved by the window "+list, fix
+	if v.Unplaceable = g.phase == Waiting && exceedsAllGaps(g, closed); v.Unplaceable {
+		v.Words.Summary = "can't start: it does not fit between the occurrences of the window " + list
+		v.Words.Fix = "Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
+	}
 	return v.Add(evidence...)
 }
 

@@ -68,10 +68,13 @@ func (g *group) stay() *window.Stay {
 	}
 	if g.phase == Waiting {
 		s.Runtime, s.Since = cmp.Or(g.expectedRuntime(), g.decl.TimeLimit), g.decl.Created
-	} else if end, known := g.expectedEnd(); known && end.After(g.now) {
-		s.End = end
-	} else if end = g.launched.Add(booking.Startup + g.decl.TimeLimit); g.decl.TimeLimit > 0 && end.After(g.now) {
-		s.End = end
+		s.Runtime = min(s.Runtime, cmp.Or(g.decl.TimeLimit, s.Runtime))
+		return s
+	}
+	s.End = g.knownEnd()
+	limit := g.launched.Add(booking.Startup + g.decl.TimeLimit)
+	if isSooner := s.End.IsZero() || limit.Before(s.End); g.decl.TimeLimit > 0 && limit.After(g.now) && isSooner {
+		s.End = limit
 	}
 	return s
 }

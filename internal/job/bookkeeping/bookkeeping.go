@@ -43,6 +43,8 @@ const (
 	Incomplete = v1alpha1.Prefix + "incomplete"
 	// IdleGPUs records on a job or a notebook, as JSON, that it was warned or suspended because its GPUs were idle.
 	IdleGPUs = v1alpha1.Prefix + "idle-gpus"
+	// Began records on a job with a maximum wait that its current run has started, because an eviction removes all other signs of that.
+	Began = v1alpha1.Prefix + "began"
 	// OriginalSpec records on a Job, as JSON, the original values of the fields that Muster's operators overwrote to
 	// end the Job.
 	OriginalSpec = v1alpha1.Prefix + "original-spec"
@@ -67,7 +69,7 @@ const (
 func UnknownAnnotations(given map[string]string) []string {
 	given = maps.Clone(given)
 	for _, key := range []string{
-		ReservedAddress, UnusedSince, LastFailure, Incomplete, IdleGPUs, OriginalSpec, Lineage, Reruns, RunReport, Restarting,
+		ReservedAddress, UnusedSince, LastFailure, Incomplete, IdleGPUs, Began, OriginalSpec, Lineage, Reruns, RunReport, Restarting,
 	} {
 		delete(given, key)
 	}

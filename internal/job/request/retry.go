@@ -23,7 +23,7 @@ var ofOneAttempt = []string{
 	v1alpha1.SubmittedByAnnotation, v1alpha1.IdempotencyKeyAnnotation, v1alpha1.RequestDigestAnnotation, v1alpha1.RetryOfAnnotation,
 	v1alpha1.CancelledByAnnotation, v1alpha1.CauseAnnotation, v1alpha1.ProgressAnnotation, v1alpha1.AfterStateAnnotation,
 	v1alpha1.NotifyStateAnnotation, v1alpha1.SucceededIndexesAnnotation, bookkeeping.Losses, bookkeeping.LastFailure, bookkeeping.Restarts,
-	bookkeeping.Succeeded, bookkeeping.Incomplete, bookkeeping.RunReport, bookkeeping.IdleGPUs,
+	bookkeeping.Succeeded, bookkeeping.Incomplete, bookkeeping.RunReport, bookkeeping.IdleGPUs, bookkeeping.Began,
 	batchv1.CronJobScheduledTimestampAnnotation, corev1.LastAppliedConfigAnnotation,
 }
 

@@ -101,7 +101,7 @@ func (p *planner) reportIgnored() {
 // stateAnnotations lists the annotations in which the controllers store a job's state.
 var stateAnnotations = map[string]bool{
 	bookkeeping.Restarts: true, bookkeeping.Succeeded: true, bookkeeping.Losses: true, v1alpha1.CauseAnnotation: true,
-	bookkeeping.LastFailure: true,
+	bookkeeping.LastFailure: true, bookkeeping.Began: true,
 }
 
 // unknownAnnotations returns a warning for each unknown annotation that a user has set on the job.
