@@ -124,6 +124,8 @@ func (o *outcome) String() string {
 		return "is evicted at " + at + ", and can fail, depending on its restart policy"
 	case o.Fate == explainv1.FateEvicted && o.isNotebook:
 		return "is evicted at " + at + ", and restarts without the state of its kernels"
+	case o.Fate == explainv1.FateEvicted && !o.endsBy.IsZero():
+		return "is evicted at " + at + ", and waits again; its time limit ends it at " + formatTime(o.endsBy)
 	case o.Fate == explainv1.FateEvicted:
 		return "is evicted at " + at + ", and waits again"
 	case o.Fate == explainv1.FateShrinks:

@@ -48,7 +48,7 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		{fmt.Sprintf(job, "backoffLimit: 8"), ofJob, "and waits again 0s"},
 		{fmt.Sprintf(job, ignores), ofJob, "and waits again 0s"},
 		{fmt.Sprintf(job, "activeDeadlineSeconds: 1800"), ofJob, "job/w ends by 2030-01-01 11:30 UTC 0s"},
-		{fmt.Sprintf(job, "activeDeadlineSeconds: 7200, "+ignores), ofJob, "and waits again 1h0m10s"},
+		{fmt.Sprintf(job, "activeDeadlineSeconds: 7200, "+ignores), ofJob, "and waits again; its time limit ends it at 2030-01-01 13:00 UTC 1h0m10s"},
 		{fmt.Sprintf(spark, ""), ofSpark, "spark/w is evicted at 2030-01-01 12:01 UTC, and fails: it has no restartPolicy"},
 		{fmt.Sprintf(spark, "restartPolicy: {type: OnFailure}"), ofSpark, "and waits again"},
 		{fmt.Sprintf(lostThrice, 0), ofSpark, "and fails: it has used up its retries"},
