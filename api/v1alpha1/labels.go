@@ -354,8 +354,7 @@ const (
 	AfterStateAnnotation = "muster.sh/after-state"
 
 	// TimeLimitAnnotation is the maximum runtime of the job, such as 2h, 90m, 1d, PT2H or 7200 (seconds). The time
-	// starts with the job's first pod, and restarts when the job is resumed. A copy in the pod template of a Job lets it
-	// start before a NodeWindow.
+	// starts with the job's first pod, and restarts when the job is resumed.
 	//
 	// Set on: any job.
 	TimeLimitAnnotation = "muster.sh/time-limit"

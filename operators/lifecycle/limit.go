@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 )
@@ -56,7 +57,7 @@ type limitStep struct {
 // the current run, or the zero time if no pod has started.
 func nextLimit(job metav1.Object, run jobview.Run, firstPodStart func() (time.Time, error)) (limitStep, error) {
 	text, last := job.GetAnnotations()[v1alpha1.TimeLimitAnnotation], limitStateOf(job)
-	if run.Deadline != nil && !jobview.IsManagedDeadline(job, *run.Deadline) {
+	if run.Deadline != nil && !bookkeeping.IsManagedDeadline(job.GetAnnotations(), *run.Deadline) {
 		return limitStep{}, nil // A deadline that the user set takes precedence.
 	}
 	remove := limitStep{change: last != nil || run.Deadline != nil} // A copied job also has a copy of the deadline.

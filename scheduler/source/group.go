@@ -120,7 +120,7 @@ func (c *collector) groupEvent(g *group) core.Event {
 		}
 	}
 	e := d.gang
-	e.Queue = g.queue
+	e.Queue, e.TimeLimit = g.queue, cmp.Or(c.timeLimitOfJobs(e.ID, g), e.TimeLimit)
 	if len(e.Flavors)+len(e.ElasticFlavors) == 0 && d.controller != nil {
 		e.Flavors, e.ElasticFlavors = g.flavors, g.elasticFlavors
 	}

@@ -13,7 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
 )
 
 // A gang must not wait for pods that its Jobs will never create. The minimum number of pods that the gang needs is
@@ -30,15 +33,17 @@ type job struct {
 	state *jobState
 	gang  gang.ID
 	role  string
-	// members is the number of the Job's pods that have not ended.
+	// members is the number of the Job's pods in the gang that have not ended.
 	members int
+	// singles holds the Job's pods that are gangs of their own.
+	singles map[gang.ID]bool
 	// peak is the highest parallelism that has been seen.
 	peak int
 	// edited is true if the spec had been changed before this process first saw the Job, so peak may be too low.
 	edited bool
 }
 
-// jobState holds the facts of a Job that decide how many pods it needs.
+// jobState holds the facts of a Job that decide how many pods it needs, and for how long.
 type jobState struct {
 	parallelism int
 	// completions and remaining are math.MaxInt for a Job without spec.completions.
@@ -48,6 +53,8 @@ type jobState struct {
 	// paused is true for a Job that is suspended, has parallelism 0, or is being deleted.
 	paused            bool
 	created, finished time.Time
+	// timeLimit is zero if the Job has none.
+	timeLimit time.Duration
 }
 
 func stateOf(j *batchv1.Job) jobState {
@@ -56,6 +63,9 @@ func stateOf(j *batchv1.Job) jobState {
 		draining: j.Spec.Completions == nil && j.Status.Succeeded > 0, created: j.CreationTimestamp.Time,
 	}
 	s.paused = ptr.Deref(j.Spec.Suspend, false) || s.parallelism == 0 || j.DeletionTimestamp != nil
+	if limit := bookkeeping.TimeLimit(j.Annotations, j.Spec.ActiveDeadlineSeconds); limit != "" {
+		s.timeLimit, _ = timespan.Parse(limit) // The operators report an invalid value.
+	}
 	if j.Spec.Completions != nil {
 		s.completions = int(*j.Spec.Completions)
 		s.remaining = max(s.completions-int(j.Status.Succeeded)-countIndexes(ptr.Deref(j.Status.FailedIndexes, "")), 0)
@@ -109,7 +119,7 @@ func (c *collector) setJob(obj *batchv1.Job) {
 	template := &v1.Pod{ObjectMeta: obj.Spec.Template.ObjectMeta, Spec: obj.Spec.Template.Spec}
 	c.noticeJobFlavors(obj, template)
 	if j == nil {
-		j = &job{}
+		j = &job{singles: map[gang.ID]bool{}}
 		c.jobs[obj.UID] = j
 	}
 	if j.state == nil {
@@ -120,7 +130,13 @@ func (c *collector) setJob(obj *batchv1.Job) {
 	if state.paused && !slices.Contains(obj.Finalizers, metav1.FinalizerOrphanDependents) {
 		c.endNotices(obj.UID)
 	}
+	hasNewLimit := j.timeLimit() != state.timeLimit
 	j.state, j.peak = &state, max(j.peak, state.parallelism)
+	if hasNewLimit {
+		for _, id := range ordered.Keys(j.singles) {
+			c.jobChanged(id)
+		}
+	}
 	// A Job that has no pods left can be assigned to a gang only by its template.
 	if of := classify(template); j.gang == "" && c.ours(template) && of.inGroup() && of.kind != kindPod && of.kind != kindController {
 		c.linkJob(j, gang.NewID(of.kind, obj.Namespace, of.name), of.role)
@@ -165,27 +181,34 @@ func (c *collector) linkJob(j *job, id gang.ID, role string) {
 // gang that the pod names, because a webhook may have changed the labels or annotations from the Job's template.
 func (c *collector) joinJob(p *pod) {
 	by := controller(p.obj)
-	if by == nil || !isJob(by) || kindOf(p.gang) == kindPod {
+	if by == nil || !isJob(by) {
 		return
 	}
-	if c.jobs[by.UID] == nil {
-		c.jobs[by.UID] = &job{}
+	j := c.jobs[by.UID]
+	if j == nil {
+		j = &job{singles: map[gang.ID]bool{}}
+		c.jobs[by.UID] = j
 	}
-	p.job = by.UID
-	c.jobs[p.job].members++
-	c.linkJob(c.jobs[p.job], p.gang, p.role)
+	if p.job = by.UID; kindOf(p.gang) == kindPod {
+		j.singles[p.gang] = true
+		return
+	}
+	j.members++
+	c.linkJob(j, p.gang, p.role)
 }
 
 func (c *collector) leaveJob(p *pod) {
 	if j := c.jobs[p.job]; j != nil {
-		j.members--
+		if delete(j.singles, p.gang); kindOf(p.gang) != kindPod {
+			j.members--
+		}
 		c.dropJobIfUnused(p.job)
 	}
 	p.job = ""
 }
 
 func (c *collector) dropJobIfUnused(uid types.UID) {
-	if j := c.jobs[uid]; j.state == nil && j.members == 0 {
+	if j := c.jobs[uid]; j.state == nil && j.members+len(j.singles) == 0 {
 		c.linkJob(j, "", "")
 		delete(c.jobs, uid)
 	}
@@ -193,6 +216,34 @@ func (c *collector) dropJobIfUnused(uid types.UID) {
 
 func isJob(o *metav1.OwnerReference) bool {
 	return o.Kind == "Job" && o.APIVersion == batchv1.SchemeGroupVersion.String()
+}
+
+// timeLimit returns the time limit of a Job, or zero. The Job can be nil.
+func (j *job) timeLimit() time.Duration {
+	if j == nil || j.state == nil {
+		return 0
+	}
+	return j.state.timeLimit
+}
+
+// timeLimitOfJobs returns the longest time limit of a gang's Jobs. It returns zero if any member has no Job with a limit.
+func (c *collector) timeLimitOfJobs(id gang.ID, g *group) (longest time.Duration) {
+	if kindOf(id) == kindPod {
+		for _, p := range g.members {
+			longest = max(longest, c.jobs[p.job].timeLimit())
+		}
+		return longest
+	}
+	limited := 0
+	for j := range c.jobsOf[id] {
+		if limit := j.timeLimit(); limit > 0 && j.members > 0 {
+			longest, limited = max(longest, limit), limited+j.members
+		}
+	}
+	if limited < len(g.members) {
+		return 0
+	}
+	return longest
 }
 
 // capMinimum sets MaxNeeded on a gang and on its roles if the gang's Jobs need fewer pods than the gang's minimum size.

@@ -11,6 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/scheduler/gang"
 )
 
 type jobOption func(*batchv1.Job)
@@ -194,5 +197,49 @@ func TestSucceededPodsLowerTheMinimumIfNoJobAccountsForIt(t *testing.T) {
 			v.setPod(c.member)
 			v.expectGang("job/team/j/1", "default 0..-1; min 3")
 		})
+	}
+}
+
+func TestAGangHasTheTimeLimitOfItsJob(t *testing.T) {
+	const limit, state = v1alpha1.TimeLimitAnnotation, v1alpha1.TimeLimitStateAnnotation
+	for id, membership := range map[gang.ID]podOption{
+		"podgroup/team/g": inGroup("g"), "job/team/a/a": annotation(v1alpha1.GangMembersAnnotation, "1"), "pod/team/p": label(v1alpha1.QueueLabel, "q"),
+	} {
+		v, p := newView(t), newPod("p", membership, ownedByJob("a", "a"))
+		v.setVolcano(newPodGroup("g", volcano.PodGroupSpec{MinMember: 1}))
+		v.setPod(p)
+		for _, edit := range []struct {
+			annotations map[string]string
+			deadline    *int64
+			want        time.Duration
+		}{
+			{nil, new(int64(600)), 10 * time.Minute},
+			{map[string]string{limit: "1h"}, nil, time.Hour},
+			{map[string]string{limit: "1h"}, new(int64(7200)), 2 * time.Hour},
+			{map[string]string{limit: "1h", state: `{"deadline":7200}`}, new(int64(7200)), time.Hour},
+			{map[string]string{limit: "soon"}, nil, 0},
+		} {
+			v.setJob(newJob("a", 1, 1, func(j *batchv1.Job) {
+				j.Annotations, j.Spec.ActiveDeadlineSeconds, j.Spec.Template.ObjectMeta = edit.annotations, edit.deadline, p.ObjectMeta
+			}))
+			if g, exists := v.sync().gangs[id]; !exists || g.TimeLimit != edit.want {
+				t.Errorf("%s after the edit %+v: got %+v", id, edit, g)
+			}
+		}
+		v.removeJob("a")
+		if v.removePod(p); len(v.jobs) > 0 {
+			t.Errorf("%s: kept %v", id, v.jobs)
+		}
+	}
+}
+
+func TestAGangHasNoTimeLimitIfOneOfItsPodsHasNone(t *testing.T) {
+	v := newView(t)
+	v.setVolcano(newPodGroup("g", volcano.PodGroupSpec{MinMember: 2}))
+	v.setJob(newJob("a", 1, 1, func(j *batchv1.Job) { j.Spec.ActiveDeadlineSeconds = new(int64(600)) }))
+	v.setPod(newPod("p", inGroup("g"), ownedByJob("a", "a")))
+	v.setPod(newPod("server", inGroup("g")))
+	if got := v.sync().gangs["podgroup/team/g"].TimeLimit; got != 0 {
+		t.Errorf("got %s", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/spark/admission"
@@ -54,6 +55,7 @@ func initialMembers(job *jobview.Job, options SparkOptions) ([]explainv1.Members
 		if lent, isSet := o.Labels[v1alpha1.LentCapacityLabel]; isSet { // An admission policy will copy the label.
 			metav1.SetMetaDataLabel(&template.ObjectMeta, v1alpha1.LentCapacityLabel, lent)
 		}
+		setTimeLimit(template, o, o.Spec.ActiveDeadlineSeconds)
 		return []explainv1.Members{{Count: count, Template: *template}}, nil
 	case *sparkv1beta2.SparkApplication:
 		planned, err := plan.Make(o, plan.NewSubmission(o), options(o))
@@ -79,18 +81,26 @@ func initialMembers(job *jobview.Job, options SparkOptions) ([]explainv1.Members
 	return members, nil
 }
 
-// withGangSettings returns a copy of a template with the runtime, flavors and priority that a TFJob sets for all its pods.
+// withGangSettings returns a copy of a template with the runtime, time limit, flavors and priority that a TFJob sets for all its pods.
 func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) corev1.PodTemplateSpec {
 	template := original.DeepCopy()
-	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.TimeLimitAnnotation, v1alpha1.FlavorsAnnotation} {
+	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.FlavorsAnnotation} {
 		if value := job.Annotations[key]; value != "" {
 			metav1.SetMetaDataAnnotation(&template.ObjectMeta, key, value)
 		}
 	}
+	setTimeLimit(template, job, job.Spec.RunPolicy.ActiveDeadlineSeconds)
 	if policy := job.Spec.RunPolicy.SchedulingPolicy; policy != nil && policy.PriorityClass != "" {
 		template.Spec.PriorityClassName = policy.PriorityClass
 	}
 	return *template
+}
+
+// setTimeLimit copies the time limit of a job to a template, because a query has no other field for it.
+func setTimeLimit(template *corev1.PodTemplateSpec, job metav1.Object, deadline *int64) {
+	if limit := bookkeeping.TimeLimit(job.GetAnnotations(), deadline); limit != "" {
+		metav1.SetMetaDataAnnotation(&template.ObjectMeta, v1alpha1.TimeLimitAnnotation, limit)
+	}
 }
 
 // Mistakes returns the mistakes in a job that the error of its what-if query reveals.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 
 	batchv1 "k8s.io/api/batch/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -13,15 +12,6 @@ import (
 )
 
 // The operators and the API server write to the spec of a job. A retry or a saved manifest must not inherit these values.
-
-// IsManagedDeadline reports whether Muster's operators set the given deadline to enforce muster.sh/time-limit. The
-// operators may have set the deadline on this job, or on the job that this job was copied from.
-func IsManagedDeadline(job metav1.Object, deadline int64) bool {
-	var state struct {
-		Deadline int64 `json:"deadline"`
-	}
-	return json.Unmarshal([]byte(job.GetAnnotations()[v1alpha1.TimeLimitStateAnnotation]), &state) == nil && state.Deadline == deadline
-}
 
 // OriginalSpec returns the annotation value that saves the Job fields that Muster's operators overwrite when they end
 // the Job.
@@ -36,7 +26,8 @@ func (k *Kind) RestoreSpec(o *unstructured.Unstructured) {
 		restoreJobSpec(o)
 	}
 	if k.Deadline != nil {
-		if deadline, found, _ := unstructured.NestedInt64(o.Object, k.Deadline...); found && !k.External && IsManagedDeadline(o, deadline) {
+		deadline, found, _ := unstructured.NestedInt64(o.Object, k.Deadline...)
+		if found && !k.External && bookkeeping.IsManagedDeadline(o.GetAnnotations(), deadline) {
 			unstructured.RemoveNestedField(o.Object, k.Deadline...)
 		}
 	}

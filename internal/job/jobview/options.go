@@ -41,16 +41,4 @@ func (o *Options) Annotate(job metav1.Object) {
 			unstructured.RemoveNestedField(o.Object, runAnnotationPath(key)...)
 		}
 	}
-	if u, ok := job.(*unstructured.Unstructured); ok && o.TimeLimit != "" {
-		showLimitOnPods(u, o.TimeLimit)
-	}
-}
-
-// showLimitOnPods copies the time limit of a Job or CronJob to its pod template, because the scheduler reads only pods.
-func showLimitOnPods(job *unstructured.Unstructured, limit string) {
-	path := map[string][]string{"Job": {"spec", "template"}, "CronJob": {"spec", "jobTemplate", "spec", "template"}}[job.GetKind()]
-	if _, exists, _ := unstructured.NestedFieldNoCopy(job.Object, path...); exists && path != nil {
-		// The API server reports a template that is malformed.
-		_ = unstructured.SetNestedField(job.Object, limit, append(path, "metadata", "annotations", v1alpha1.TimeLimitAnnotation)...)
-	}
 }

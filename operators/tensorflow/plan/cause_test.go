@@ -121,3 +121,10 @@ func TestATimeLimitStopsThePods(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSchedulerSeesTheDeadlineAsATimeLimit(t *testing.T) {
+	w := newWorld(newJob("Worker=2", func(job *kubeflow.TFJob) { job.Spec.RunPolicy.ActiveDeadlineSeconds = new(int64(600)) }))
+	if w.must(); w.group.Annotations[v1alpha1.TimeLimitAnnotation] != "600" {
+		t.Errorf("the PodGroup has the annotations %v", w.group.Annotations)
+	}
+}

@@ -121,6 +121,9 @@ func gangAnnotations(job *kubeflow.TFJob) map[string]string {
 			maps.Copy(out, entry)
 		}
 	}
+	if limit := bookkeeping.TimeLimit(job.Annotations, job.Spec.RunPolicy.ActiveDeadlineSeconds); limit != "" {
+		out[v1alpha1.TimeLimitAnnotation] = limit
+	}
 	return out
 }
 
