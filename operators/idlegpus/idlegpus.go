@@ -49,19 +49,69 @@ type releaser struct {
 	namespaces []string
 	// warned holds the warnings of the last round. They outrank the annotations, which tenants can edit.
 	warned map[candidate]jobview.IdleGPUs
-	// idle lists a pod of each workload that could be suspended in the last round, and nextIdle in this round.
-	idle, nextIdle []string
-	// knowsIdle is false in the first round, which only fills nextIdle, so that a restart withdraws no deadline.
-	knowsIdle bool
+	// storeFailedAt is the time of the last round in which the metrics store was unavailable. Earlier warnings start again.
+	storeFailedAt time.Time
 }
+
+// holder is a workload whose GPUs are all idle while a gang waits for them.
+type holder struct {
+	candidate
+	object *unstructured.Unstructured
+	job    jobview.Job
+	// pod is the name of one of its pods with GPUs.
+	pod  string
+	held *explainv1.HeldGPUs
+}
+
+func (h *holder) isSuspendable() bool { return !h.held.Idle.OnlyReports && canSuspend(&h.job) }
 
 // round warns and suspends workloads. It suspends at most one, because that may be enough for the waiting gangs.
 func (r *releaser) round(ctx context.Context, isEnabled bool, now time.Time) error {
+	holders, err := r.findHolders(ctx, isEnabled, now)
+	slices.SortStableFunc(holders, bySuspensionOrder)
+	var idle []string
+	for _, h := range holders {
+		if h.isSuspendable() && len(idle) < explainv1.MaxAlsoIdle {
+			idle = append(idle, h.namespace+"/"+h.pod)
+		}
+	}
+	maySuspend := true
+	for _, h := range holders {
+		suspended, failure := r.review(ctx, h, idle, maySuspend, now)
+		maySuspend, err = maySuspend && !suspended, errors.Join(err, h.wrap(failure))
+	}
+	return err
+}
+
+// bySuspensionOrder keeps the suspensions few and small. The smallest workload that is enough for a waiting gang goes first. If no
+// workload is enough, the largest goes first.
+func bySuspensionOrder(a, b *holder) int {
+	switch isEnough := a.held.WouldStartAtOnce; {
+	case isEnough && b.held.WouldStartAtOnce:
+		return cmp.Compare(a.held.Whole, b.held.Whole)
+	case isEnough:
+		return -1
+	case b.held.WouldStartAtOnce:
+		return 1
+	}
+	return cmp.Compare(b.held.Whole, a.held.Whole)
+}
+
+// wrap adds the name of a workload to an error, which can be nil.
+func (c candidate) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %s/%s: %w", c.kind, c.namespace, c.name, err)
+}
+
+// findHolders returns the holders in the order of their warnings, and withdraws the warnings of all other workloads.
+func (r *releaser) findHolders(ctx context.Context, isEnabled bool, now time.Time) (holders []*holder, err error) {
 	var all []candidate
-	var err error
 	if isEnabled {
 		if all, err = findCandidates(ctx, r.store, now); err != nil {
-			return err
+			r.storeFailedAt = now
+			return nil, err
 		}
 	}
 	for c := range r.warned {
@@ -72,87 +122,93 @@ func (r *releaser) round(ctx context.Context, isEnabled bool, now time.Time) err
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(r.warned[a].At.Compare(r.warned[b].At), cmp.Compare(a.uid, b.uid))
 	})
-	r.idle, r.nextIdle = r.nextIdle[:min(len(r.nextIdle), explainv1.MaxAlsoIdle)], nil
-	maySuspend := true
 	for _, c := range all {
 		if len(r.namespaces) > 0 && !slices.Contains(r.namespaces, c.namespace) {
 			continue
 		}
-		suspended, failure := r.review(ctx, c, maySuspend, now)
-		if maySuspend = maySuspend && !suspended; failure != nil {
-			err = errors.Join(err, fmt.Errorf("%s %s/%s: %w", c.kind, c.namespace, c.name, failure))
+		h, failure := r.examine(ctx, c, now)
+		if err = errors.Join(err, c.wrap(failure)); h != nil {
+			holders = append(holders, h)
 		}
 	}
-	r.knowsIdle = true
-	return err
+	return holders, err
 }
 
-// review warns or suspends one workload, or withdraws its warning. It reports whether it has suspended the workload.
-func (r *releaser) review(ctx context.Context, c candidate, maySuspend bool, now time.Time) (bool, error) {
+// examine returns a workload as a holder. If it is none, examine withdraws its warning and returns nil.
+func (r *releaser) examine(ctx context.Context, c candidate, now time.Time) (*holder, error) {
 	k := jobview.Named(c.kind)
 	if k == nil || k.Class != jobview.JobClass && k != jobview.Notebook {
-		return false, nil
+		return nil, nil
 	}
 	o := k.Object()
 	err := r.client.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: c.name}, o)
 	if client.IgnoreNotFound(err) != nil {
-		return false, err
+		return nil, err
 	}
-	job := k.Stored(o)
-	if err != nil || string(o.GetUID()) != c.uid || job.Paused || job.IsFinished() {
+	h := &holder{candidate: c, object: o, job: k.Stored(o)}
+	if err != nil || string(o.GetUID()) != c.uid || h.job.Paused || h.job.IsFinished() {
 		delete(r.warned, c)
-		return false, nil
+		return nil, nil
 	}
-	held, err := r.idleGPUsOf(ctx, &job, now)
-	if err != nil || !r.knowsIdle {
-		return false, err
+	if h.pod, h.held, err = r.idleGPUsOf(ctx, &h.job, now); err != nil {
+		return nil, err
 	}
-	if held == nil {
+	if h.held == nil {
 		delete(r.warned, c)
-		return false, r.record(ctx, o, nil, map[string]any{})
+		return nil, r.record(ctx, o, nil, map[string]any{})
 	}
-	next := warningFor(&job, held, now)
-	warning := cmp.Or(r.warned[c], jobview.IdleGPUsOf(o))
-	areReports := warning.Deadline.IsZero() && next.Deadline.IsZero()
-	hasChanged := !areReports && warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At)
-	if hasChanged || warning.Generation > 0 || warning.At.After(now) || !warning.Until.After(now) {
-		warning = next
-		r.events.Eventf(o, nil, corev1.EventTypeWarning, "GPUsIdle", "Reconcile", "%s", warning.Message)
-	}
-	if r.warned[c] = warning; !maySuspend || warning.Deadline.IsZero() || warning.Deadline.After(now) {
-		return false, r.record(ctx, o, &warning, map[string]any{})
-	}
-	return true, r.suspend(ctx, c, &job, o, held)
+	return h, nil
 }
 
-// idleGPUsOf returns the GPUs of a workload if they are all idle and a gang waits for them, and otherwise nil.
-func (r *releaser) idleGPUsOf(ctx context.Context, job *jobview.Job, now time.Time) (*explainv1.HeldGPUs, error) {
+// review warns or suspends a holder, and reports whether it has suspended it. idle lists a pod of each holder that can be suspended.
+func (r *releaser) review(ctx context.Context, h *holder, idle []string, maySuspend bool, now time.Time) (bool, error) {
+	if h.isSuspendable() && !h.held.WouldSuffice && len(idle) > 1 {
+		together, err := r.scheduler.GPUsOf(ctx, h.namespace, h.pod, idle)
+		if err != nil || together == nil {
+			return false, err
+		}
+		h.held.WouldSuffice = together.WouldSuffice
+	}
+	next := warningFor(&h.job, h.held, now)
+	warning := cmp.Or(r.warned[h.candidate], jobview.IdleGPUsOf(h.object))
+	areReports := warning.Deadline.IsZero() && next.Deadline.IsZero()
+	hasChanged := !areReports && warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At)
+	isCurrent := warning.Generation == 0 && !warning.At.After(now) && warning.Until.After(now) && !warning.At.Before(r.storeFailedAt)
+	if hasChanged || !isCurrent {
+		warning = next
+		r.events.Eventf(h.object, nil, corev1.EventTypeWarning, "GPUsIdle", "Reconcile", "%s", warning.Message)
+	}
+	if r.warned[h.candidate] = warning; !maySuspend || warning.Deadline.IsZero() || warning.Deadline.After(now) {
+		return false, r.record(ctx, h.object, &warning, map[string]any{})
+	}
+	return true, r.suspend(ctx, h)
+}
+
+// idleGPUsOf returns a pod and the GPUs of a workload if they are all idle and a gang waits for them. Otherwise the GPUs are nil.
+func (r *releaser) idleGPUsOf(ctx context.Context, job *jobview.Job, now time.Time) (string, *explainv1.HeldGPUs, error) {
 	namespace := job.Object.GetNamespace()
 	pods, err := job.ListPods(func(selector string) ([]corev1.Pod, error) { return r.runningPods(ctx, namespace, selector) })
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return len(p.Spec.ResourceClaims)+requestedGPUs(&p) == 0 })
 	if len(pods) == 0 {
-		return nil, err
+		return "", nil, err
 	}
-	held, err := r.scheduler.GPUsOf(ctx, namespace, pods[0].Name, r.idle)
+	held, err := r.scheduler.GPUsOf(ctx, namespace, pods[0].Name, nil)
 	if err != nil || held == nil || held.Idle == nil || held.HasShares || !held.AreAwaited {
-		return nil, err
+		return "", nil, err
 	}
 	timeout, requested := time.Duration(held.Idle.TimeoutSeconds)*time.Second, 0
 	for i := range pods {
 		// An earlier pod may have had the same name, and a pod that has not started has no samples.
 		if p := &pods[i]; p.Status.Phase != corev1.PodRunning || p.Status.StartTime == nil || now.Sub(p.Status.StartTime.Time) < timeout {
-			return nil, nil
+			return "", nil, nil
 		}
 		requested += requestedGPUs(&pods[i])
 	}
 	idle, err := countIdle(ctx, r.store, pods, timeout, now)
 	if idle == 0 || idle < max(held.Whole, requested) {
-		return nil, err
+		return "", nil, err
 	}
-	if !held.Idle.OnlyReports && canSuspend(job) {
-		r.nextIdle = append(r.nextIdle, namespace+"/"+pods[0].Name)
-	}
-	return held, err
+	return pods[0].Name, held, err
 }
 
 func requestedGPUs(pod *corev1.Pod) (count int) {
@@ -196,16 +252,15 @@ func suspensionOf(job *jobview.Job) string {
 	return "suspended"
 }
 
-func (r *releaser) suspend(
-	ctx context.Context, c candidate, job *jobview.Job, o *unstructured.Unstructured, held *explainv1.HeldGPUs,
-) error {
+func (r *releaser) suspend(ctx context.Context, h *holder) error {
+	c, job, o := h.candidate, &h.job, h.object
 	patch, command := map[string]any{"spec": map[string]any{"stopped": true}}, "muster notebook start "+c.name
 	if job.Kind != jobview.Notebook {
 		patch, command = job.Suspension(true, "").Patch, "muster resume "+job.Name()
 	}
 	record := jobview.IdleGPUs{Job: o.GetUID(), At: r.warned[c].Deadline, Generation: o.GetGeneration() + 1, Message: fmt.Sprintf(
 		"%s because %s while another job waited. To continue, run: %s -n %s",
-		suspensionOf(job), describeIdle(held, "were"), command, c.namespace)}
+		suspensionOf(job), describeIdle(h.held, "were"), command, c.namespace)}
 	if err := r.record(ctx, o, &record, patch); err != nil {
 		return err
 	}

@@ -134,7 +134,6 @@ func TestOnlyGPUsThatAreKnownToBeIdleAreReleased(t *testing.T) {
 		now := start.Add(minute * time.Minute)
 		if minute == 47 { // The operators restart.
 			r = &releaser{client: cluster, events: r.events, store: store, scheduler: answers, warned: map[candidate]jobview.IdleGPUs{}}
-			must(r.round(ctx, true, now))
 		}
 		must(r.round(ctx, true, now))
 		for name := range scenarios {

@@ -19,7 +19,9 @@ type HeldGPUs struct {
 	AreAwaited bool
 	// WouldSuffice is true if such a gang could start on them, together with the other idle GPUs.
 	WouldSuffice bool
-	Idle         queue.IdleGPUs
+	// WouldStartAtOnce is true if that gang would not also have to wait for gangs with a known end.
+	WouldStartAtOnce bool
+	Idle             queue.IdleGPUs
 }
 
 // GPUsOf describes the GPUs that a gang holds. alsoIdle lists the other gangs that can be suspended.
@@ -54,7 +56,8 @@ func GPUsOf(m *Machine, id gang.ID, alsoIdle ...gang.ID) (held HeldGPUs) {
 		}
 		tried[kind] = true
 		if _, starts := startsWithout(m, other, leaving); !starts || len(leaving) == 0 {
-			held.AreAwaited, held.WouldSuffice = true, startsOn(m, other, idle, nodes)
+			held.AreAwaited = true
+			held.WouldSuffice, held.WouldStartAtOnce = startsOn(m, other, idle, nodes)
 		}
 		if held.WouldSuffice || len(tried) == maxWaitersTried {
 			break
@@ -78,9 +81,9 @@ func terminatingGangs(m *Machine) (all []gang.ID) {
 
 // startsOn reports whether a gang could start once the idle gangs are gone, at the latest after the gangs with a known end. If it lacks
 // capacity, it must use one of the given nodes.
-func startsOn(m *Machine, g *group, idle []gang.ID, nodes []string) bool {
-	shares, starts := startsWithout(m, g, idle)
-	if !starts {
+func startsOn(m *Machine, g *group, idle []gang.ID, nodes []string) (starts, atOnce bool) {
+	shares, atOnce := startsWithout(m, g, idle)
+	if starts = atOnce; !starts {
 		gone := slices.Clone(idle)
 		for id, other := range m.groups {
 			if other.phase == Started && !other.knownEnd().IsZero() {
@@ -89,7 +92,8 @@ func startsOn(m *Machine, g *group, idle []gang.ID, nodes []string) bool {
 		}
 		shares, starts = startsWithout(m, g, gone)
 	}
-	return starts && (shares == nil || slices.ContainsFunc(shares, func(s planner.Share) bool { return slices.Contains(nodes, s.Node) }))
+	usesNodes := shares == nil || slices.ContainsFunc(shares, func(s planner.Share) bool { return slices.Contains(nodes, s.Node) })
+	return starts && usesNodes, atOnce && usesNodes
 }
 
 // startsWithout reports whether the end of some gangs removes the obstacle of a waiting gang. If that is capacity, it returns a placement.

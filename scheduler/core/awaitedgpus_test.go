@@ -31,6 +31,7 @@ func TestGPUsAreAwaitedOnlyByAGangThatTheirReleaseWouldHelp(t *testing.T) {
 		waiter := c.submit(test.waiter)
 		c.want(1, 1, 0)
 		want := core.HeldGPUs{Whole: 4, AreAwaited: test.isAwaited, WouldSuffice: test.isAwaited, Idle: queue.IdleGPUs{Timeout: time.Hour}}
+		want.WouldStartAtOnce = test.isAwaited
 		if got := core.GPUsOf(c.Machine, holder.id()); got != want {
 			t.Errorf("a gang that %s: got %+v, want %+v", name, got, want)
 		}
@@ -49,7 +50,7 @@ func TestIdleGPUsSufficeOnlyIfTheWaitingGangCouldStart(t *testing.T) {
 		first, second := c.submit(onePod("first", "team", 2, 0)), c.submit(onePod("second", "team", 2, runtime))
 		c.submit(onePod("waiter", "team", 8, 0))
 		alone, together := core.GPUsOf(c.Machine, first.id()), core.GPUsOf(c.Machine, first.id(), second.id())
-		if !alone.AreAwaited || alone.WouldSuffice != (runtime > 0) || !together.WouldSuffice {
+		if !alone.AreAwaited || alone.WouldSuffice != (runtime > 0) || alone.WouldStartAtOnce || !together.WouldStartAtOnce {
 			t.Errorf("beside a gang with the runtime %s: got %+v alone and %+v together", runtime, alone, together)
 		}
 	}

@@ -32,6 +32,7 @@ func (a *API) heldGPUs(r *http.Request, id gang.ID, alsoIdle string) (*v1.HeldGP
 	var held core.HeldGPUs
 	err := a.Query(r.Context(), func(m *core.Machine) { held = core.GPUsOf(m, id, others...) })
 	return &v1.HeldGPUs{
-		Whole: held.Whole, HasShares: held.HasShares, AreAwaited: held.AreAwaited, WouldSuffice: held.WouldSuffice, Idle: idlePolicyOf(held.Idle),
+		Whole: held.Whole, HasShares: held.HasShares, AreAwaited: held.AreAwaited, Idle: idlePolicyOf(held.Idle),
+		WouldSuffice: held.WouldSuffice, WouldStartAtOnce: held.WouldStartAtOnce,
 	}, err
 }

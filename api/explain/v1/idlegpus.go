@@ -21,6 +21,8 @@ type HeldGPUs struct {
 	AreAwaited bool `json:"areAwaited,omitempty"`
 	// WouldSuffice is true if such a gang could start on them, together with the GPUs of the parameter alsoIdle.
 	WouldSuffice bool `json:"wouldSuffice,omitempty"`
+	// WouldStartAtOnce is true if that gang would not also have to wait for gangs with a known end.
+	WouldStartAtOnce bool `json:"wouldStartAtOnce,omitempty"`
 	// Idle is the policy of the gang's queue, if it has one.
 	Idle *IdleGPUPolicy `json:"idle,omitempty"`
 }
