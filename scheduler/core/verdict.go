@@ -78,9 +78,13 @@ func (m *Machine) verdict(g *group) gang.Verdict {
 	}
 	switch v.Code {
 	case gang.OverQuota:
-		return v.Add(m.describeHeldQuota(g)...).Add(g.describePreemptionFailure()...)
+		v = v.Add(m.describeHeldQuota(g)...)
 	case gang.NoRoom, gang.TooBig, gang.Vetoed, gang.Short:
-		return v.Add(g.describePreemptionFailure()...)
+	default:
+		return v
+	}
+	if notes := g.describePreemptionFailure(); len(notes) > 0 && !needsClosedNodes(m, g) {
+		return v.Add(notes...)
 	}
 	return v
 }

@@ -107,6 +107,17 @@ func spansClosedNodes(book *ledger.Book, r *planner.Request) bool {
 	})
 }
 
+// needsClosedNodes reports whether a waiting gang would not fit on the open nodes if they were empty, so that no eviction helps it.
+func needsClosedNodes(m *Machine, g *group) bool {
+	if len(m.windows.Current) == 0 || g.phase != Waiting {
+		return false
+	}
+	r := m.request(g, g.need()).Request
+	r.Gaps = nil
+	v, exceeds := m.pools.exceedsEmptyCluster(r)
+	return exceeds && v.Code == gang.InWindow
+}
+
 // reservedForOthers returns a test for the nodes on which an active window excludes a gang.
 func (g *group) reservedForOthers() func(node string) bool {
 	s := g.stay()

@@ -376,3 +376,17 @@ func TestAJobWithATimeLimitRunsBeforeAWindow(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+func TestAJobThatAwaitsTheEndOfAWindowShowsNoFailedPreemption(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.submit(workload{name: "low", queue: "team", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0")})
+	c.Budget = func(gang.PodID) (string, bool) { return "forbidden", false }
+	large := c.submit(workload{name: "large", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8), runtime: 2 * time.Hour, priority: 9})
+	c.wantMessage(large, "Preemption failed")
+	c.addWindow(time.Hour, time.Hour, nil, "n1")
+	c.run(10 * time.Second)
+	c.wantMessage(large, "reserved by the window window-0")
+	if r, _ := c.Machine.Record(large.id()); strings.Contains(r.Verdict.String(), "Preemption") || r.Verdict.Code != gang.NoRoom {
+		t.Errorf("got %s", r.Verdict.String())
+	}
+}
