@@ -122,7 +122,10 @@ func (m *Machine) resumeEviction(g *group) bool {
 	}
 	m.queues.Remove(g.decl.ID)
 	m.admitBound(g)
-	const why = "evicted before the scheduler restarted; its earlier events give the reason"
+	why := "the scheduler restarted during the eviction; earlier events give the reason"
+	if w := evictingWindow(m, g); w != nil {
+		why = evictedFor(w)
+	}
 	g.phase, g.eviction = Leaving, gangEviction{why: why, requested: true, stored: true, since: g.found.Since}
 	if g.eviction.since.IsZero() {
 		g.eviction.since = m.now

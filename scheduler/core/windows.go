@@ -205,6 +205,21 @@ func isDueToLeave(m *Machine, g *group, members ...*member) bool {
 	return slices.ContainsFunc(members, func(mem *member) bool { return mem.runs() && due(mem.node) != nil })
 }
 
+// evictingWindow returns a window that needs the node of a bound member now, even if the member is terminating. It returns nil if
+// there is none.
+func evictingWindow(m *Machine, g *group) *window.Window {
+	if len(m.windows.Current) == 0 || g.staysInWindows() {
+		return nil
+	}
+	due := dueWindows(m, g)
+	for _, mem := range g.order {
+		if w := due(mem.node); w != nil && mem.state == bound {
+			return w
+		}
+	}
+	return nil
+}
+
 // freeSlotsInWindows gives up the capacity that a started gang holds for future pods on the nodes that it must leave.
 func freeSlotsInWindows(m *Machine, g *group) {
 	if len(m.windows.Current) == 0 {
@@ -255,9 +270,11 @@ func leaveWindows(m *Machine, g *group) {
 	}
 }
 
+// evictedFor returns the reason for an eviction by a window.
 func evictedFor(w *window.Window) string {
+	kind := "reservation"
 	if len(w.Queues) == 0 {
-		return "evicted for the maintenance window " + w.String()
+		kind = "maintenance window"
 	}
-	return "evicted for the reservation " + w.String()
+	return "the " + kind + " " + w.String() + " needs the nodes"
 }

@@ -109,7 +109,7 @@ func TestNodesRunWorkThatEndsInTimeUntilTheirWindow(t *testing.T) {
 	}
 	c.run(in.Start.Sub(c.Now) - 5*time.Minute)
 	c.Restart()
-	c.wantMessage(saves, "evicted for the maintenance window")
+	c.wantMessage(saves, "the maintenance window "+in.String()+" needs the nodes")
 	c.run(4 * time.Minute)
 	c.want(0, 0, 0, 1)
 	c.run(time.Minute)
@@ -389,4 +389,13 @@ func TestAJobThatAwaitsTheEndOfAWindowShowsNoFailedPreemption(t *testing.T) {
 	if r, _ := c.Machine.Record(large.id()); strings.Contains(r.Verdict.String(), "Preemption") || r.Verdict.Code != gang.NoRoom {
 		t.Errorf("got %s", r.Verdict.String())
 	}
+}
+
+func TestAnEvictionNamesItsWindowAfterARestart(t *testing.T) {
+	c := newWindowSite(t, 2)
+	job := c.submit(workload{name: "job", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8)})
+	w := c.addWindow(0, time.Hour, nil, "n1")
+	c.settle()
+	c.Restart()
+	c.wantMessage(job, "stopping: the maintenance window "+w.String())
 }
