@@ -39,13 +39,13 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			RuledOut: map[gang.Constraint]int{gang.Tainted(gang.Taint{Key: "node.kubernetes.io/disk-pressure"}): 2}},
 		"can't start: no HyperNode of tier 1 is large enough for 5 pods. 4 fit. Ask for fewer or smaller pods, or add nodes.": {
 			Code: gang.TooBig, Placed: 4, Wanted: 5, Together: "HyperNode of tier 1"},
-		"can't start: no suitable node has the topology label rak. None of them fits. Correct its topology or its node selector, or label the nodes.": {
+		"can't start: no suitable node has the topology label rak. None of the 5 pods fits. Correct its topology or its node selector, or label the nodes.": {
 			Code: gang.TooBig, Wanted: 5, Together: "rak", Unlabeled: true},
 		"waiting for capacity: 8 workers with 4 GPUs each. 5 fit now. Checked 1 node: 1 not enough GPU. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Role: "worker", Placed: 5, Wanted: 8, Nodes: 1, Missing: gpus, RuledOut: map[gang.Constraint]int{gang.Lacks(gpu): 1}},
 		"waiting for capacity: 6 CPUs free on suitable nodes. Another 4 CPUs must be free. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Missing: cores, MinFree: resource.Vector{MilliCPU: 6000}},
-		"can't start yet: services hold the capacity. None of them fits now. Scale one down, or add nodes.": {
+		"can't start yet: services hold the capacity. None of the 2 pods fits now. Scale one down, or add nodes.": {
 			Code: gang.NoRoom, Wanted: 2, HeldBy: gang.Services},
 		`can't start yet: persistentvolumeclaim "missing" not found. Check the volumes, pod affinity and claims of pod train-0.`: {
 			Code: gang.Vetoed, Wanted: 1, Veto: gang.Veto{Check: "VolumeBinding", Pod: "train-0", Reason: `persistentvolumeclaim "missing" not found`}},
@@ -114,7 +114,7 @@ func TestVerdictsOfOlderVersionsCanBeRead(t *testing.T) {
 
 func TestBorrowingQueueIsNamedInSummary(t *testing.T) {
 	v := gang.Verdict{Code: gang.NoRoom, Wanted: 2, Nodes: 1, RuledOut: map[gang.Constraint]int{gang.Lacks("cpu"): 1}}
-	want := "waiting for its share, which queue night is using. Disruption budget b allows evicting 1 pod now. None of them fits now. " +
+	want := "waiting for its share, which queue night is using. Disruption budget b allows evicting 1 pod now. None of the 2 pods fits now. " +
 		"Checked 1 node: 1 not enough CPU. The job can start once pods of queue night have ended. To start sooner, ask their owner to relax the budget."
 	if got := v.OrBetter(gang.KeptByBudget("night", "b", 1, time.Time{})).String(); got != want {
 		t.Errorf("it reads\n%s, want\n%s", got, want)

@@ -163,7 +163,7 @@ func (v Verdict) found(fit string) []string {
 	switch {
 	case v.Wanted <= 1:
 	case v.Placed == 0:
-		out = append(out, "None of them "+strings.Replace(fit, "fit", "fits", 1)+".")
+		out = append(out, "None of the "+Count(v.Wanted, v.Role)+" "+strings.Replace(fit, "fit", "fits", 1)+".")
 	case v.Placed == 1:
 		out = append(out, "1 "+strings.Replace(fit, "fit", "fits", 1)+".")
 	default:
