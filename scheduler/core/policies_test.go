@@ -168,7 +168,7 @@ func TestLimitsAreExplained(t *testing.T) {
 	submit("ann", 3)
 	c.wantMessage(submit("ann", 5), "each user of queue team may have at most 4")
 	second := submit("ann", 2)
-	c.wantMessage(second, "have 3 GPUs")
+	c.wantMessage(second, "ann has 3 GPUs")
 	c.wantMessage(submit("ann", 1), "An earlier job of the user waits")
 	if share := c.Machine.QueueRecords()[1].FairShare.Get(gpu); share != 4 {
 		t.Errorf("a user at the limit has raised the fair share to %d", share)
@@ -284,4 +284,12 @@ func TestAUsersWaitingJobGoesBeforeTheirOptionalMembers(t *testing.T) {
 		}
 		c.want(want...)
 	}
+}
+
+func TestALimitNamesTheWorkloadsWithoutAUser(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(1, 32, 8)
+	c.queues(queue.Spec{Name: "team", MaxPerUser: gpusOf(4)})
+	c.submit(onePod("first", "team", 3, 0))
+	c.wantMessage(c.submit(onePod("second", "team", 3, 0)), "without a recorded user have 3 GPUs")
 }

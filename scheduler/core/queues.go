@@ -85,6 +85,7 @@ func (g *group) queueName() string {
 
 func (g *group) queueEntry() queue.Entry {
 	e := queue.Entry{Gang: g.decl.ID, Queue: g.queueName(), Created: g.decl.Created, User: g.user()}
+	e.HasSubmitter = g.submitter != "" || g.decl.User != ""
 	if g.batched != nil {
 		e.Created = g.batched.created
 	}

@@ -40,7 +40,7 @@ type Occupant struct {
 // Fate is the outcome for a gang on the nodes of a window.
 type Fate string
 
-// The fates.
+// The fates. Their values are those of api/explain/v1, which a pure package cannot import.
 const (
 	EndsInTime Fate = "Ends"
 	Shrinks    Fate = "Shrinks"
@@ -50,11 +50,27 @@ const (
 
 // WindowRecords describes all windows.
 func WindowRecords(m *Machine) []WindowRecord {
-	records := make([]WindowRecord, len(m.windows.All))
+	records, nodes := make([]WindowRecord, len(m.windows.All)), nodesByWindow(m)
 	for i := range records {
-		records[i] = CheckWindow(m, m.windows.All[i])
+		w := &m.windows.All[i]
+		records[i] = describeWindow(m, *w, nodes[w])
 	}
 	return records
+}
+
+// nodesByWindow returns the sorted nodes of the windows that apply.
+func nodesByWindow(m *Machine) map[*window.Window][]string {
+	if len(m.windows.Current) == 0 {
+		return nil
+	}
+	nodes, rows := map[*window.Window][]string{}, m.book.Empty().Rows
+	for i := range rows {
+		name := rows[i].Node.Name
+		for _, w := range m.windows.On(name) {
+			nodes[w] = append(nodes[w], name)
+		}
+	}
+	return nodes
 }
 
 // WindowNamed describes the window with a name, and reports whether it exists.
@@ -89,17 +105,23 @@ func BookedStarts(m *Machine) (all []BookedStart) {
 // CheckWindow describes a real or hypothetical window. Without a start, the window begins as soon as the gangs with a known runtime
 // have ended and the others have had their notice. End then counts from the zero time.
 func CheckWindow(m *Machine, w window.Window) WindowRecord {
-	r := WindowRecord{Window: w}
+	var selected []string
+	for _, row := range m.book.Empty().Rows {
+		if w.Applies() && w.Selects(row.Node.Name, row.Node.Labels) {
+			selected = append(selected, row.Node.Name)
+		}
+	}
+	return describeWindow(m, w, selected)
+}
+
+// describeWindow is like CheckWindow, given the sorted nodes of the window.
+func describeWindow(m *Machine, w window.Window, selected []string) WindowRecord {
+	r := WindowRecord{Window: w, Selected: selected}
 	if w.Problem != "" {
 		r.Conflicts = []string{w.Problem}
 	}
 	if !w.Applies() {
 		return r
-	}
-	for _, row := range m.book.Empty().Rows {
-		if w.Selects(row.Node.Name, row.Node.Labels) {
-			r.Selected = append(r.Selected, row.Node.Name)
-		}
 	}
 	var gangs []*group
 	for _, id := range ordered.Keys(m.book.GangsOn(r.Selected)) {

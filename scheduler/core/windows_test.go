@@ -399,3 +399,15 @@ func TestAnEvictionNamesItsWindowAfterARestart(t *testing.T) {
 	c.Restart()
 	c.wantMessage(job, "stopping: the maintenance window "+w.String())
 }
+
+func TestTheRecordsOfWindowsFollowTheirNodes(t *testing.T) {
+	c := newWindowSite(t, 3)
+	c.addWindow(time.Hour, time.Hour, nil)
+	c.addWindow(3*time.Hour, time.Hour, nil, "n1", "n3")
+	c.nodes(1, 32, 8)
+	c.Send(core.NodeGone{Name: "n1"})
+	records := core.WindowRecords(c.Machine)
+	if got := fmt.Sprint(records[0].Selected, records[1].Selected); got != "[n0 n2 n3] [n3]" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -103,7 +102,8 @@ func (t *Tree) exceedsCap(n *node, e *capRequest) *Refusal {
 			})
 			if asked > 0 && used+booked+asked > limit.Value {
 				return &Refusal{
-					Queue: at.Name, Part: OfUser, User: e.User, Resource: limit.Name, Asked: asked, Used: used, Booked: booked, Limit: limit.Value,
+					Queue: at.Name, Part: OfUser, User: e.User, HasSubmitter: e.HasSubmitter,
+					Resource: limit.Name, Asked: asked, Used: used, Booked: booked, Limit: limit.Value,
 				}
 			}
 		}
@@ -208,9 +208,9 @@ func (t *Tree) followsFirst(n *node, e Entry, more *Demand) *Refusal {
 // OfCap reports whether the refusal comes from a cap.
 func (r *Refusal) OfCap() bool { return r.Part == Running || r.Part == OfUser }
 
-// userHas begins a sentence about the usage of the refused user. A user without the prefix stands for a namespace.
+// userHas begins a sentence about the usage of the refused user.
 func (r *Refusal) userHas() string {
-	if strings.HasPrefix(r.User, "user ") {
+	if r.HasSubmitter {
 		return fmt.Sprintf("%.80s has", r.User)
 	}
 	return "the namespace's workloads without a recorded user have"

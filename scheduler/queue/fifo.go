@@ -20,6 +20,8 @@ type Entry struct {
 	Turn    uint64
 	Created time.Time
 	User    string
+	// HasSubmitter is false if User stands for the workloads of a namespace that have no recorded user.
+	HasSubmitter bool
 }
 
 // FIFO is a list of waiting gangs, ordered by descending priority, then by turn and age. Ties are ordered by name, so the

@@ -14,8 +14,9 @@ type Refusal struct {
 	// promised to other gangs, and Limit is the limit.
 	Resource           string
 	Asked, Used, Limit int64
-	// User is the user whose limit is exceeded.
-	User string
+	// User is the user whose limit is exceeded. See Entry for HasSubmitter.
+	User         string
+	HasSubmitter bool
 	// Booked is the amount that booked gangs need under a cap.
 	Booked int64
 	// Reserved is true if the quota is lacking because of the guarantees of other queues, not because of usage.
