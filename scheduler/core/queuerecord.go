@@ -13,8 +13,9 @@ type QueueRecord struct {
 	Gangs map[gang.Code]int `json:"gangs,omitempty"`
 }
 
-// QueueRecords returns the records of all queues, ordered by name.
+// QueueRecords returns the records of all queues, ordered by name. The fair shares omit idle reservations.
 func (m *Machine) QueueRecords() []QueueRecord {
+	defer withoutIdleReservations(m)()
 	records := m.queues.Records()
 	out, byName := make([]QueueRecord, len(records)), make(map[string]*QueueRecord, len(records))
 	for i, r := range records {

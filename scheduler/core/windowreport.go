@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/window"
@@ -80,6 +81,36 @@ func WindowNamed(m *Machine, name string) (WindowRecord, bool) {
 		return WindowRecord{}, false
 	}
 	return CheckWindow(m, m.windows.All[i]), true
+}
+
+// withoutIdleReservations counts the free capacity of the active reservations whose queues wait for nothing as unusable, until restore
+// is called. The fair shares are then those by which the other queues reclaim: see confinement.
+func withoutIdleReservations(m *Machine) (restore func()) {
+	idle := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
+		return w.State != window.Active || len(w.Queues) == 0
+	})
+	for id, g := range m.groups {
+		if len(idle) == 0 {
+			break
+		}
+		if g.phase == Waiting || !m.queues.Pending(id).IsZero() {
+			idle = slices.DeleteFunc(idle, g.stay().Owns)
+		}
+	}
+	isIdle := m.windows.Nodes(func(w *window.Window) bool { return slices.Contains(idle, w) })
+	if isIdle == nil {
+		return func() {}
+	}
+	m.recharge()
+	unusable := m.book.Unusable(m.tolerances.tolerate)
+	m.book.Read(func(now cluster.View) {
+		for i := range now.Rows {
+			if row := &now.Rows[i]; isIdle(row.Node.Name) && !m.book.IsUnusable(row.Node.Name, m.tolerances.tolerate) {
+				unusable = unusable.Add(row.Node.Quota(row.Free.Positive()))
+			}
+		}
+	})
+	return m.queues.SupposeUnusable(unusable)
 }
 
 // BookedStart is a waiting gang that has a start time.

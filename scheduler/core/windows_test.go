@@ -322,6 +322,11 @@ func TestQueuesShareTheNodesOutsideAnIdleReservation(t *testing.T) {
 		t.Errorf("the queues use %d and %d GPUs\n%s", team, other, c.describe())
 	}
 	c.wantEvictions(6)
+	for _, q := range c.Machine.QueueRecords() {
+		if share := q.FairShare.Get(gpu); share != q.Used.Get(gpu) {
+			t.Errorf("queue %s has a fair share of %d GPUs", q.Name, share)
+		}
+	}
 }
 
 func TestAWaitingJobNamesTheNextOccurrence(t *testing.T) {
