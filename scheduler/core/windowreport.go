@@ -19,6 +19,9 @@ type WindowRecord struct {
 	Selected []string
 	// Occupants lists the gangs on the nodes that the window does not admit.
 	Occupants []Occupant
+	// PodsWithoutQueue maps namespaces to the sorted names of the pods on the nodes that belong to no gang. Only CheckWindow sets it,
+	// and only for a reservation.
+	PodsWithoutQueue map[string][]string
 	// EmptyAt is the time by which the occupants will be gone. It is zero if one of them stays.
 	EmptyAt time.Time
 	// Conflicts describes the problems that need an administrator, apart from occupants that stay.
@@ -142,7 +145,26 @@ func CheckWindow(m *Machine, w window.Window) WindowRecord {
 			selected = append(selected, row.Node.Name)
 		}
 	}
-	return describeWindow(m, w, selected)
+	r := describeWindow(m, w, selected)
+	if len(w.Queues) > 0 {
+		r.PodsWithoutQueue = podsWithoutQueue(m, selected)
+	}
+	return r
+}
+
+func podsWithoutQueue(m *Machine, nodes []string) map[string][]string {
+	names := map[string][]string{}
+	for _, node := range nodes {
+		for p := range m.book.PodsOn(node) {
+			if p.Gang == "" {
+				names[p.Namespace] = append(names[p.Namespace], p.Name)
+			}
+		}
+	}
+	for _, list := range names {
+		slices.Sort(list)
+	}
+	return names
 }
 
 // describeWindow is like CheckWindow, given the sorted nodes of the window.

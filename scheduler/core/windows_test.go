@@ -416,3 +416,14 @@ func TestTheRecordsOfWindowsFollowTheirNodes(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestAReservationListsThePodsWithoutAQueue(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.submit(onePod("owner", "team", 1, 0, "n0"))
+	c.Other("web", "n0", withGPUs(1, 1).Request)
+	c.Other("elsewhere", "n1", withGPUs(1, 1).Request)
+	w := c.addWindow(time.Hour, time.Hour, []string{"team"}, "n0")
+	if r, _ := core.WindowNamed(c.Machine, w.Name); fmt.Sprint(r.PodsWithoutQueue) != "map[default:[web]]" {
+		t.Errorf("got %v", r.PodsWithoutQueue)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/window"
 )
 
@@ -71,6 +72,9 @@ func (a *API) OneWindow(r *http.Request) (*v1.Window, error) {
 	for i := range record.Occupants {
 		namespaces[record.Occupants[i].Owner.Namespace] = nil
 	}
+	for namespace := range record.PodsWithoutQueue {
+		namespaces[namespace] = nil
+	}
 	sees, err := a.visibleNamespaces(r, "", namespaces)
 	if err != nil {
 		return nil, err
@@ -106,6 +110,13 @@ func windowOf(r *core.WindowRecord, sees func(namespace string) bool) *v1.Window
 	w := &v1.Window{
 		Name: r.Name, State: string(r.State), Start: r.Start, End: r.End, Queues: r.Queues, Nodes: len(r.Selected), NodeNames: r.Selected,
 		Occupied: len(r.Occupants), EmptyAt: r.EmptyAt, Conflicts: r.Conflicts, Schedule: r.Schedule,
+	}
+	for _, namespace := range ordered.Keys(r.PodsWithoutQueue) {
+		for _, name := range r.PodsWithoutQueue[namespace] {
+			if sees(namespace) {
+				w.PodsWithoutQueue = append(w.PodsWithoutQueue, namespace+"/"+name)
+			}
+		}
 	}
 	for i := range r.Occupants {
 		o := &r.Occupants[i]

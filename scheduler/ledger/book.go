@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"iter"
 	"reflect"
 	"slices"
 
@@ -158,6 +159,9 @@ func (b *Book) Node(name string) *cluster.Node { return b.table.Node(name) }
 
 // Pod returns the record of a pod that uses capacity.
 func (b *Book) Pod(id gang.PodID) (cluster.Pod, bool) { return b.table.Pod(id) }
+
+// PodsOn returns the pods on a node, in unspecified order.
+func (b *Book) PodsOn(node string) iter.Seq[cluster.Pod] { return b.table.PodsOn(node) }
 
 // Changes returns the current change counters.
 func (b *Book) Changes() Changes { return b.changes }

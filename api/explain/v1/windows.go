@@ -34,6 +34,9 @@ type Window struct {
 	Staying int `json:"staying"`
 	// Workloads lists those gangs, if the caller may see them.
 	Workloads []Occupant `json:"workloads,omitempty"`
+	// PodsWithoutQueue lists the pods on the nodes of a reservation that are charged to no queue, if the caller may see them.
+	// Each has the form NAMESPACE/NAME.
+	PodsWithoutQueue []string `json:"podsWithoutQueue,omitempty"`
 	// EmptyAt is the time by which those gangs will be gone. It is omitted if one of them stays for an unknown time.
 	EmptyAt time.Time `json:"emptyAt,omitzero"`
 	// Conflicts describes invalid settings, missing nodes and queues, and overlapping windows.

@@ -33,6 +33,8 @@ type outcome struct {
 	failure    string
 	mayFail    bool
 	isNotebook bool
+	// isInReservation is set for a workload without a queue, because kubectl drain would also evict the jobs of the reservation.
+	isInReservation bool
 }
 
 // outcomesOf returns the outcomes for the workloads on the nodes of a window, the most serious first. A workload that the user
@@ -51,10 +53,12 @@ func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) ([]ou
 			delete(pods, client.ObjectKey{Namespace: o.Namespace, Name: name})
 		}
 	}
-	nodes := sets.New(w.NodeNames...)
-	for _, pod := range pods {
-		if len(w.Queues) == 0 && nodes.Has(pod.Spec.NodeName) && needsDrain(pod) {
+	nodes, listed, isReservation := sets.New(w.NodeNames...), sets.New(w.PodsWithoutQueue...), len(w.Queues) > 0
+	for key, pod := range pods {
+		hasNoQueue := !isReservation || listed.Has(key.String()) // The workloads of a reservation omit its own queues.
+		if hasNoQueue && nodes.Has(pod.Spec.NodeName) && needsDrain(pod) {
 			o := outcome{Occupant: explainv1.Occupant{Namespace: pod.Namespace, Kind: "Pod", Fate: fateOutside}, name: "pod/" + pod.Name}
+			o.isInReservation = isReservation
 			o.complete(pod, index.jobOf(ctx, pod))
 			all = append(all, o)
 		}
@@ -116,6 +120,8 @@ func (o *outcome) String() string {
 		at = formatTime(o.EvictedAt)
 	}
 	switch {
+	case o.isInReservation:
+		return "stays, because it has no queue: stop or move it"
 	case o.Fate == fateOutside:
 		return "stays, because it has no queue: use kubectl drain"
 	case o.fails():

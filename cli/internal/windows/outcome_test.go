@@ -102,6 +102,11 @@ func TestPodsWithoutAQueueAreListed(t *testing.T) {
 	if err != nil || len(all) != 2 || all[0].name != "statefulset/web" || caveatOf(all) == "" {
 		t.Errorf("got %+v", all)
 	}
+	w.Queues, w.Workloads, w.PodsWithoutQueue = []string{"of-member"}, nil, []string{"team/agent", "team/web-0"}
+	all, err = outcomesOf(t.Context(), cluster.Build(), w)
+	if err != nil || len(all) != 1 || all[0].name != "statefulset/web" || !strings.HasSuffix(all[0].String(), "no queue: stop or move it") {
+		t.Errorf("in a reservation: got %+v", all)
+	}
 }
 
 func TestOnlyMissingPermissionsHideWorkloads(t *testing.T) {
