@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -95,8 +96,8 @@ func (r *creation) addFlags(cmd *cobra.Command) {
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
 }
 
-// complete sets the nodes and the start of the window from the arguments.
-func (r *creation) complete(cmd *cobra.Command, nodes []string, now time.Time) (err error) {
+// complete sets the nodes of the window from the arguments.
+func (r *creation) complete(cmd *cobra.Command, nodes []string) (err error) {
 	spec := &r.window.Spec
 	switch hasSelector := cmd.Flags().Changed("selector"); {
 	case hasSelector && len(nodes) > 0:
@@ -117,11 +118,6 @@ func (r *creation) complete(cmd *cobra.Command, nodes []string, now time.Time) (
 				return fmt.Errorf("invalid --%s: %w", flag, err)
 			}
 		}
-	}
-	if r.start != "" {
-		at, err := parseStart(r.start, spec.TimeZone, now)
-		spec.Start = &metav1.Time{Time: at}
-		return err
 	}
 	return nil
 }
@@ -156,8 +152,8 @@ func parseStart(text, zone string, now time.Time) (time.Time, error) {
 }
 
 func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) error {
-	ctx, o := cmd.Context(), &r.window
-	if err := r.complete(cmd, nodes, time.Now()); err != nil {
+	ctx := cmd.Context()
+	if err := r.complete(cmd, nodes); err != nil {
 		return err
 	}
 	conn, err := connectAsAdministrator(c)
@@ -168,13 +164,82 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	if err != nil {
 		return err
 	}
-	w, outcomes, err := r.plan(ctx, conn, scheduler.CheckWindow)
+	var start time.Time
+	if old := r.findEarlier(ctx, conn); old != nil {
+		r.window = *old
+		if old.Spec.Start != nil {
+			start = old.Spec.Start.Time
+		}
+		err = show(cmd, []string{"window/" + old.Name + " already exists"})
+	} else {
+		start, err = r.create(cmd, conn, scheduler.CheckWindow)
+	}
+	if err != nil || !r.wait {
+		return err
+	}
+	w, err := awaitEmpty(ctx, cmd, r.window.Name, start.Truncate(time.Second), scheduler.Window)
 	if err != nil {
 		return err
 	}
+	outcomes, err := outcomesOf(ctx, conn, w)
+	if err != nil {
+		return err
+	}
+	return show(cmd, []string{"The nodes are free" + caveatOf(outcomes) + "."})
+}
+
+// findEarlier returns the window that an earlier run of the same command has created, so that --wait can resume. It returns nil if
+// there is no such window, or if it has ended.
+func (r *creation) findEarlier(ctx context.Context, conn client.Reader) *v1alpha1.NodeWindow {
+	var list v1alpha1.NodeWindowList
+	if !r.wait || conn.List(ctx, &list) != nil { // Creating a window needs no permission to list them.
+		return nil
+	}
+	for i := range list.Items {
+		old := &list.Items[i]
+		hasName := old.Name == r.window.Name || r.window.Name == "" && old.GenerateName == r.window.GenerateName
+		if hasName && old.Status.State != "Ended" && r.hasSameSettings(old) {
+			return old
+		}
+	}
+	return nil
+}
+
+// hasSameSettings reports whether a window has the settings of the flags. A delay in --start counts from the window's creation.
+func (r *creation) hasSameSettings(old *v1alpha1.NodeWindow) bool {
+	want, got := r.window.Spec, old.Spec
+	if r.start != "" {
+		at, err := parseStart(r.start, want.TimeZone, old.CreationTimestamp.Time)
+		if err != nil || got.Start == nil || got.Start.Sub(at).Abs() >= time.Minute {
+			return false
+		}
+	}
+	if want.Schedule == "" {
+		want.Start, want.TimeZone = got.Start, got.TimeZone
+	}
+	want.Nodes, got.Nodes = sets.List(sets.New(want.Nodes...)), sets.List(sets.New(got.Nodes...))
+	return equality.Semantic.DeepEqual(want, got)
+}
+
+// checker returns the effect of a window that does not exist.
+type checker func(ctx context.Context, name string, spec *v1alpha1.NodeWindowSpec) (*explainv1.Window, error)
+
+// create creates the window, prints its effect, and returns its start.
+func (r *creation) create(cmd *cobra.Command, conn client.Client, check checker) (start time.Time, err error) {
+	ctx, o := cmd.Context(), &r.window
+	if r.start != "" {
+		if start, err = parseStart(r.start, o.Spec.TimeZone, time.Now()); err != nil {
+			return start, err
+		}
+		o.Spec.Start = &metav1.Time{Time: start}
+	}
+	w, outcomes, err := r.plan(ctx, conn, check)
+	if err != nil {
+		return start, err
+	}
 	terminal := output.TerminalOf(cmd.OutOrStdout())
 	if len(outcomes) > 0 && outcomes[0].fails() && !r.mayFailJobs && !r.dryRun {
-		return cmp.Or(show(cmd, terminal.Lines(tableOfOutcomes(outcomes))),
+		return start, cmp.Or(show(cmd, terminal.Lines(tableOfOutcomes(outcomes))),
 			errors.New("the window is not created, because jobs would fail. Wait until they have ended, or add --force"))
 	}
 	options, done := []client.CreateOption{client.DryRunAll}, "would be created"
@@ -182,24 +247,12 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 		options, done = nil, "created"
 	}
 	if err := createOrReplace(ctx, conn, o, options...); apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf(`window %s already exists. Choose another name, or change it with "kubectl edit nodewindow %[1]s"`, o.Name)
+		return start, fmt.Errorf(`window %s already exists. Choose another name, or change it with "kubectl edit nodewindow %[1]s"`, o.Name)
 	} else if err != nil {
-		return withoutCRD(err)
+		return start, withoutCRD(err)
 	}
 	w.Name = o.Name
-	if err := show(cmd, append([]string{"window/" + o.Name + " " + done}, describe(terminal, w, outcomes)...)); err != nil {
-		return err
-	}
-	if !r.wait {
-		return nil
-	}
-	if w, err = awaitEmpty(ctx, cmd, o.Name, w.Start.Truncate(time.Second), scheduler.Window); err != nil {
-		return err
-	}
-	if outcomes, err = outcomesOf(ctx, conn, w); err != nil {
-		return err
-	}
-	return show(cmd, []string{"The nodes are free" + caveatOf(outcomes) + "."})
+	return w.Start, show(cmd, append([]string{"window/" + o.Name + " " + done}, describe(terminal, w, outcomes)...))
 }
 
 // createOrReplace creates a window. It takes over the name of a window that has ended.
@@ -219,9 +272,7 @@ func createOrReplace(ctx context.Context, conn client.Client, o *v1alpha1.NodeWi
 }
 
 // plan returns the effect of the window, and sets its start unless it has a schedule.
-func (r *creation) plan(
-	ctx context.Context, conn client.Reader, check func(context.Context, string, *v1alpha1.NodeWindowSpec) (*explainv1.Window, error),
-) (*explainv1.Window, []outcome, error) {
+func (r *creation) plan(ctx context.Context, conn client.Reader, check checker) (*explainv1.Window, []outcome, error) {
 	spec := &r.window.Spec
 	w, err := check(ctx, r.window.Name, spec)
 	if err != nil {
@@ -273,7 +324,7 @@ func awaitEmpty(
 			fmt.Fprintln(cmd.ErrOrStderr(), text)
 		}
 	}
-	return nil, fmt.Errorf(`stopped waiting; the window remains until you run "muster window delete %s"`, name)
+	return nil, fmt.Errorf(`stopped waiting: to resume, repeat the command; to end the window, run "muster window delete %s"`, name)
 }
 
 func progressOf(w *explainv1.Window) string {

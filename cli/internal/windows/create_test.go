@@ -4,6 +4,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/api/v1alpha1"
 )
 
 func TestTheStartIsATimeOrADelay(t *testing.T) {
@@ -20,6 +24,39 @@ func TestTheStartIsATimeOrADelay(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestARepeatedCommandWaitsForItsWindow(t *testing.T) {
+	created := time.Date(2020, 1, 30, 12, 0, 0, 0, time.UTC)
+	for name, test := range map[string]struct {
+		change  func(*creation, *v1alpha1.NodeWindow)
+		resumes bool
+	}{
+		"the same command": {func(*creation, *v1alpha1.NodeWindow) {}, true},
+		"the same name":    {func(r *creation, old *v1alpha1.NodeWindow) { r.window.Name = old.Name }, true},
+		"the same delay":   {func(r *creation, _ *v1alpha1.NodeWindow) { r.start = "2h" }, true},
+		"a start that passed": {func(r *creation, _ *v1alpha1.NodeWindow) {
+			r.start, r.window.Spec.TimeZone = "2020-01-30 15:00", "Europe/Paris"
+		}, true},
+		"another start":       {func(r *creation, _ *v1alpha1.NodeWindow) { r.start = "now" }, false},
+		"another name":        {func(r *creation, _ *v1alpha1.NodeWindow) { r.window.Name = "other" }, false},
+		"another duration":    {func(r *creation, _ *v1alpha1.NodeWindow) { r.window.Spec.Duration = "1h" }, false},
+		"other nodes":         {func(r *creation, _ *v1alpha1.NodeWindow) { r.window.Spec.Nodes = []string{"a"} }, false},
+		"no --wait":           {func(r *creation, _ *v1alpha1.NodeWindow) { r.wait = false }, false},
+		"a reservation":       {func(_ *creation, old *v1alpha1.NodeWindow) { old.Spec.Queues = []string{"team"} }, false},
+		"a window that ended": {func(_ *creation, old *v1alpha1.NodeWindow) { old.Status.State = "Ended" }, false},
+	} {
+		old := &v1alpha1.NodeWindow{
+			ObjectMeta: metav1.ObjectMeta{Name: "drain-x7k2p", GenerateName: "drain-", CreationTimestamp: metav1.NewTime(created)},
+			Spec:       v1alpha1.NodeWindowSpec{Nodes: []string{"a", "b"}, Start: &metav1.Time{Time: created.Add(2*time.Hour - time.Second)}},
+		}
+		r := &creation{wait: true}
+		r.window.GenerateName, r.window.Spec.Nodes = "drain-", []string{"b", "a"}
+		test.change(r, old)
+		if got := r.findEarlier(t.Context(), newCluster(t).WithObjects(old).Build()); (got != nil) != test.resumes {
+			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }
