@@ -15,6 +15,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
@@ -99,13 +100,22 @@ var storeChecks = []storeCheck{
 // metrics checks that the metrics store responds, and that it has the series that Muster's queries need.
 func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 	all, err := e.installations()
+	if len(all) == 0 && err == nil {
+		return e.queuesThatNeedAStore(Finding{
+			Level:   NotChecked,
+			Problem: "Queue %s can release idle GPUs only with a metrics store, and no Helm release configures the operators.",
+			Fix:     "Check that the operators run, and that their configuration sets metrics.url. " + metricsGuide,
+		}), nil
+	}
 	var found []Finding
 	for _, in := range all {
 		if in.Metrics.URL != "" {
 			found = append(found, e.checkStore(ctx, in)...)
 			found = append(found, e.otherStoreOfAPI(in)...)
 		} else {
-			found = append(found, e.queuesThatNeedAStore()...)
+			found = append(found, e.queuesThatNeedAStore(Finding{
+				Level: Warning, Problem: "Queue %s cannot release idle GPUs, because there is no metrics store.", Fix: metricsGuide,
+			})...)
 		}
 		if address := in.Microservices.Prometheus.URL; address != "" && address != in.Metrics.URL {
 			if _, err := e.query(ctx, in.namespace, config.Metrics{URL: address}, "vector(1)", ""); err != nil {
@@ -117,17 +127,15 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 	return found, err
 }
 
-// queuesThatNeedAStore reports the queues that release idle GPUs, in an installation without a metrics store.
-func (e *examination) queuesThatNeedAStore() (found []Finding) {
+// queuesThatNeedAStore returns a finding for each queue that releases idle GPUs. The queue's name replaces the %s in the problem.
+func (e *examination) queuesThatNeedAStore(f Finding) (found []Finding) {
 	queues, err := e.queueList()
 	if err != nil {
 		return nil // The check Queues reports the error.
 	}
 	for _, q := range queues.Items {
-		if timeout := q.GetAnnotations()[v1alpha1.QueueIdleGPUTimeoutAnnotation]; timeout != "" && timeout != "0" {
-			found = append(found, Finding{
-				Level: Warning, Problem: "Queue " + q.GetName() + " cannot release idle GPUs, because there is no metrics store.", Fix: metricsGuide,
-			})
+		if _, err := timespan.Parse(q.GetAnnotations()[v1alpha1.QueueIdleGPUTimeoutAnnotation]); err == nil {
+			found = append(found, Finding{Level: f.Level, Problem: fmt.Sprintf(f.Problem, q.GetName()), Fix: f.Fix})
 		}
 	}
 	return found

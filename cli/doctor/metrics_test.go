@@ -62,9 +62,18 @@ func TestMetricsAndAlerts(t *testing.T) {
 		w.objects = append(w.objects, parse(`{apiVersion: muster.sh/v1alpha1, kind: AlertRule, metadata: {namespace: a, name: r},
 			spec: {threshold: 9000000000}, status: `+status+`}`))
 	}
+	idleTimeout := func(w *world, value string) {
+		w.objects = append(w.objects, parse(`{apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue,
+			metadata: {name: lab, annotations: {muster.sh/idle-gpu-timeout: `+value+`}}}`))
+	}
 	for name, c := range (scenarios{
-		"no store": {func(*world) {}, nil},
-		"healthy":  {func(w *world) { w.useServers(store + alerts); w.addServer(t, true) }, nil},
+		"an idle timeout without a store": {func(w *world) { w.useServers(""); idleTimeout(w, "2h") },
+			[]string{"Warning Metrics: Queue lab cannot release idle GPUs"}},
+		"an idle timeout without the chart": {func(w *world) { idleTimeout(w, "2h") },
+			[]string{"NotChecked Metrics: Queue lab can release idle GPUs only with a metrics store"}},
+		"an idle timeout that is off": {func(w *world) { idleTimeout(w, "0s") }, nil},
+		"no store":                    {func(*world) {}, nil},
+		"healthy":                     {func(w *world) { w.useServers(store + alerts); w.addServer(t, true) }, nil},
 		"an API with another store": {func(w *world) {
 			w.useServers(store)
 			w.addServer(t, true)
