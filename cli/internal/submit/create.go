@@ -2,25 +2,32 @@ package submit
 
 import (
 	"context"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
 )
 
+// creation is the result of creating a job.
+type creation struct {
+	request.Result
+	// expected is the job's forecast, or nil.
+	expected *explainv1.Prediction
+}
+
 // createDirectly creates a job with the Kubernetes API.
-func (s *submission) createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Submission) (request.Result, error) {
+func (s *submission) createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Submission) (creation, error) {
 	scheduler, err := conn.SchedulerSettings(ctx)
 	if err == nil {
 		err = r.Kind.Complete(r.Object, scheduler.Name)
 	}
 	if err != nil {
-		return request.Result{}, err
+		return creation{}, err
 	}
 	r.SchedulerName = scheduler.Name
 	expected := s.predict(ctx, r)
@@ -28,27 +35,25 @@ func (s *submission) createDirectly(ctx context.Context, conn *apiclient.Cluster
 	if meta.IsNoMatchError(err) {
 		err = workload.ErrMissingKind(r.Kind)
 	}
-	result.Warnings = append(result.Warnings, startWarnings(r, expected)...)
-	return result, err
+	return creation{result, expected}, err
 }
 
 // createRemotely creates a job through Muster's server.
-func createRemotely(ctx context.Context, s *apiclient.Server, r *request.Submission) (request.Result, error) {
+func createRemotely(ctx context.Context, s *apiclient.Server, r *request.Submission) (creation, error) {
 	created, err := s.Submit(ctx, r)
 	if err != nil {
-		return request.Result{}, err
+		return creation{}, err
 	}
 	r.Object.SetName(created.Name)
 	r.Object.SetUID(created.ID)
-	warnings := slices.Concat(created.Warnings, startWarnings(r, &created.Forecast.Prediction))
-	return request.Result{Replaced: created.Replaced, Warnings: warnings}, nil
+	return creation{request.Result{Replaced: created.Replaced, Warnings: created.Warnings}, unlessEmpty(&created.Forecast.Prediction)}, nil
 }
 
 // create submits a job and sets its name, or only validates the job if dryRun is set. The warnings of the result
 // describe fields that were corrected or have no effect.
 func (s *submission) create(
 	ctx context.Context, conn *apiclient.Cluster, o *unstructured.Unstructured, dryRun bool,
-) (request.Result, error) {
+) (creation, error) {
 	if o.GetNamespace() == "" {
 		o.SetNamespace(conn.Namespace)
 	}

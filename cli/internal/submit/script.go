@@ -120,7 +120,7 @@ func (s *scriptCommand) withFolder(
 	if err := s.applyFlags(cmd, trial); err != nil {
 		return nil, err
 	}
-	if err := s.validateAll(cmd.Context(), conn, trial); err != nil {
+	if _, err := s.validateAll(cmd.Context(), conn, trial); err != nil {
 		return nil, err
 	}
 	if s.script.Folder, err = uploadFolder(cmd, conn, files, stored); err != nil {

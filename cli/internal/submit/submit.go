@@ -2,12 +2,14 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/spf13/cobra"
@@ -68,8 +70,9 @@ type submission struct {
 	wait, dryRun bool
 	warned       []string
 	options      submitOptions
-	// forecasts counts the what-if queries.
-	forecasts int
+	// forecasts counts the what-if queries, and forecastTime is the time that they took.
+	forecasts    int
+	forecastTime time.Duration
 	// defaults caches the Spark defaults of one namespace.
 	defaults map[string]defaults.Set
 }
@@ -130,28 +133,47 @@ func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstruct
 	if err != nil {
 		return err
 	}
+	if err := s.createAll(cmd, conn, objects); err != nil || !s.wait {
+		return err
+	}
+	return awaitAll(cmd.Context(), conn, out, objects)
+}
+
+// createAll creates the jobs, and prints their warnings.
+func (s *submission) createAll(cmd *cobra.Command, conn *apiclient.Cluster, objects []*unstructured.Unstructured) error {
+	dryRuns := make([]creation, len(objects))
 	if len(objects) > 1 {
-		if err := s.validateAll(cmd.Context(), conn, objects); err != nil {
+		var err error
+		if dryRuns, err = s.validateAll(cmd.Context(), conn, objects); err != nil {
 			return fmt.Errorf("nothing was submitted: %w", err)
 		}
 	}
 	var errs []error
-	for _, o := range objects {
+	checked, unchecked := 0, 0
+	for i, o := range objects {
+		needsForecast := startsNext(o)
 		result, err := s.create(cmd.Context(), conn, o, false)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		s.warn(cmd, result.Warnings)
+		// Muster's server returns a forecast for each dry run, but only for a few submissions per second.
+		switch expected := cmp.Or(result.expected, dryRuns[i].expected); {
+		case !needsForecast:
+		case expected == nil:
+			unchecked++
+		default:
+			checked++
+			s.warn(cmd, startWarnings(o, expected))
+		}
 		if result.Replaced != "" {
 			s.warn(cmd, blockingRunWarnings(cmd.Context(), conn, o))
 		}
-		fmt.Fprintln(out, describeSubmission(o, &result, conn.Namespace))
+		fmt.Fprintln(cmd.OutOrStdout(), describeSubmission(o, &result.Result, conn.Namespace))
 	}
-	if len(errs) > 0 || !s.wait {
-		return errors.Join(errs...)
-	}
-	return awaitAll(cmd.Context(), conn, out, objects)
+	s.warn(cmd, uncheckedWarnings(checked, unchecked))
+	return errors.Join(errs...)
 }
 
 func printManifests(out io.Writer, objects []*unstructured.Unstructured) error {
@@ -189,19 +211,20 @@ func blockingRunWarnings(ctx context.Context, conn *apiclient.Cluster, o *unstru
 
 // validateAll submits all jobs as a dry run before any job is created. If only some jobs of a file were created, the
 // user could not simply submit the file again.
-func (s *submission) validateAll(ctx context.Context, conn *apiclient.Cluster, objects []*unstructured.Unstructured) error {
+func (s *submission) validateAll(ctx context.Context, conn *apiclient.Cluster, objects []*unstructured.Unstructured) ([]creation, error) {
+	results := make([]creation, len(objects))
 	var errs []error
-	for _, o := range objects {
-		_, err := s.create(ctx, conn, o.DeepCopy(), true)
-		switch {
+	for i, o := range objects {
+		result, err := s.create(ctx, conn, o.DeepCopy(), true)
+		switch results[i] = result; {
 		case errors.Is(err, workload.ErrNoKinds):
-			return err
+			return nil, err
 		case apierrors.IsBadRequest(err) && strings.Contains(err.Error(), "dry run"): // A webhook does not support dry runs.
 		case err != nil:
 			errs = append(errs, err)
 		}
 	}
-	return errors.Join(errs...)
+	return results, errors.Join(errs...)
 }
 
 // describeSubmission returns the line that confirms a submission.
