@@ -44,7 +44,7 @@ type Occupant struct {
 // Fate is the outcome for a gang on the nodes of a window.
 type Fate string
 
-// The fates. Their values are those of api/explain/v1, which a pure package cannot import.
+// The fates. They repeat the constants of api/explain/v1, which a pure package cannot import.
 const (
 	EndsInTime Fate = "Ends"
 	Shrinks    Fate = "Shrinks"
@@ -87,7 +87,7 @@ func WindowNamed(m *Machine, name string) (WindowRecord, bool) {
 }
 
 // withoutIdleReservations counts the free capacity of the active reservations whose queues wait for nothing as unusable, until restore
-// is called. The fair shares are then those by which the other queues reclaim: see confinement.
+// is called. The other queues reclaim by the resulting fair shares: see confinement.
 func withoutIdleReservations(m *Machine) (restore func()) {
 	idle := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
 		return w.State != window.Active || len(w.Queues) == 0

@@ -386,7 +386,10 @@ func TestAJobThatAwaitsTheEndOfAWindowShowsNoFailedPreemption(t *testing.T) {
 	c := newWindowSite(t, 2)
 	c.submit(workload{name: "low", queue: "team", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0")})
 	c.Budget = func(gang.PodID) (string, bool) { return "forbidden", false }
-	large := c.submit(workload{name: "large", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8), runtime: 2 * time.Hour, priority: 9})
+	large := c.submit(workload{
+		name: "large", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8), runtime: 2 * time.Hour, priority: 9,
+	})
+	c.run(5 * time.Minute)
 	c.wantMessage(large, "Preemption failed")
 	c.addWindow(time.Hour, time.Hour, nil, "n1")
 	c.run(10 * time.Second)
@@ -400,7 +403,8 @@ func TestAnEvictionNamesItsWindowAfterARestart(t *testing.T) {
 	c := newWindowSite(t, 2)
 	job := c.submit(workload{name: "job", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8)})
 	w := c.addWindow(0, time.Hour, nil, "n1")
-	c.settle()
+	c.stuck = map[gang.PodID]bool{"job-001": true, "job-002": true}
+	c.run(5 * time.Second)
 	c.Restart()
 	c.wantMessage(job, "stopping: the maintenance window "+w.String())
 }

@@ -39,7 +39,8 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			RuledOut: map[gang.Constraint]int{gang.Tainted(gang.Taint{Key: "node.kubernetes.io/disk-pressure"}): 2}},
 		"can't start: no HyperNode of tier 1 is large enough for 5 pods. 4 fit. Ask for fewer or smaller pods, or add nodes.": {
 			Code: gang.TooBig, Placed: 4, Wanted: 5, Together: "HyperNode of tier 1"},
-		"can't start: no suitable node has the topology label rak. None of the 5 pods fits. Correct its topology or its node selector, or label the nodes.": {
+		"can't start: no suitable node has the topology label rak. None of the 5 pods fits. " +
+			"Correct its topology or its node selector, or label the nodes.": {
 			Code: gang.TooBig, Wanted: 5, Together: "rak", Unlabeled: true},
 		"waiting for capacity: 8 workers with 4 GPUs each. 5 fit now. Checked 1 node: 1 not enough GPU. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Role: "worker", Placed: 5, Wanted: 8, Nodes: 1, Missing: gpus, RuledOut: map[gang.Constraint]int{gang.Lacks(gpu): 1}},

@@ -203,7 +203,8 @@ func TestSucceededPodsLowerTheMinimumIfNoJobAccountsForIt(t *testing.T) {
 func TestAGangHasTheTimeLimitOfItsJob(t *testing.T) {
 	const limit, state = v1alpha1.TimeLimitAnnotation, v1alpha1.TimeLimitStateAnnotation
 	for id, membership := range map[gang.ID]podOption{
-		"podgroup/team/g": inGroup("g"), "job/team/a/a": annotation(v1alpha1.GangMembersAnnotation, "1"), "pod/team/p": label(v1alpha1.QueueLabel, "q"),
+		"podgroup/team/g": inGroup("g"), "job/team/a/a": annotation(v1alpha1.GangMembersAnnotation, "1"),
+		"pod/team/p": label(v1alpha1.QueueLabel, "q"),
 	} {
 		v, p := newView(t), newPod("p", membership, ownedByJob("a", "a"))
 		v.setVolcano(newPodGroup("g", volcano.PodGroupSpec{MinMember: 1}))

@@ -34,12 +34,10 @@ func TestARepeatedCommandWaitsForItsWindow(t *testing.T) {
 		change  func(*creation, *v1alpha1.NodeWindow)
 		resumes bool
 	}{
-		"the same command": {func(*creation, *v1alpha1.NodeWindow) {}, true},
-		"the same name":    {func(r *creation, old *v1alpha1.NodeWindow) { r.window.Name = old.Name }, true},
-		"the same delay":   {func(r *creation, _ *v1alpha1.NodeWindow) { r.start = "2h" }, true},
-		"a start that passed": {func(r *creation, _ *v1alpha1.NodeWindow) {
-			r.start, r.window.Spec.TimeZone = "2020-01-30 15:00", "Europe/Paris"
-		}, true},
+		"the same command":    {func(*creation, *v1alpha1.NodeWindow) {}, true},
+		"the same name":       {func(r *creation, old *v1alpha1.NodeWindow) { r.window.Name = old.Name }, true},
+		"the same delay":      {func(r *creation, _ *v1alpha1.NodeWindow) { r.start = "2h" }, true},
+		"a start that passed": {func(r *creation, _ *v1alpha1.NodeWindow) { r.start = "2020-01-30 14:00" }, true},
 		"another start":       {func(r *creation, _ *v1alpha1.NodeWindow) { r.start = "now" }, false},
 		"another name":        {func(r *creation, _ *v1alpha1.NodeWindow) { r.window.Name = "other" }, false},
 		"another duration":    {func(r *creation, _ *v1alpha1.NodeWindow) { r.window.Spec.Duration = "1h" }, false},

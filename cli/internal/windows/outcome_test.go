@@ -98,12 +98,13 @@ func TestPodsWithoutAQueueAreListed(t *testing.T) {
 	}
 	member := explainv1.Occupant{Namespace: "team", Kind: "Job", Name: "member", Pods: []string{"member"}, Fate: "Ends"}
 	w := &explainv1.Window{Nodes: 1, NodeNames: []string{"n"}, Workloads: []explainv1.Occupant{member}}
-	all, err := outcomesOf(t.Context(), cluster.Build(), w)
+	reader := cluster.Build()
+	all, err := outcomesOf(t.Context(), reader, w)
 	if err != nil || len(all) != 2 || all[0].name != "statefulset/web" || caveatOf(all) == "" {
 		t.Errorf("got %+v", all)
 	}
 	w.Queues, w.Workloads, w.PodsWithoutQueue = []string{"of-member"}, nil, []string{"team/agent", "team/web-0"}
-	all, err = outcomesOf(t.Context(), cluster.Build(), w)
+	all, err = outcomesOf(t.Context(), reader, w)
 	if err != nil || len(all) != 1 || all[0].name != "statefulset/web" || !strings.HasSuffix(all[0].String(), "no queue: stop or move it") {
 		t.Errorf("in a reservation: got %+v", all)
 	}
