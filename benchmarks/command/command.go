@@ -44,7 +44,7 @@ To replay your own job history without a cluster, see "muster-bench evaluate --h
 	}
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
-		flavors.NewCommand(), evaluate.NewCommand(), waits.NewMaintenanceCommand(),
+		flavors.NewCommand(), evaluate.NewCommand(), waits.NewMaintenanceCommand(), waits.NewEstimatesCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
 		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand(), badnodes.NewCommand(), sparkjobs.NewCommand())
 	return root

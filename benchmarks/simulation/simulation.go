@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/estimate"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -324,6 +325,15 @@ func (s *Simulation) Verdict(j *Job) gang.Verdict {
 	r, _ := s.machine.Record(j.id)
 	return r.Verdict
 }
+
+// ID returns the gang of a submitted job.
+func (j *Job) ID() gang.ID { return j.id }
+
+// Waits reports whether a submitted job has not started yet.
+func (j *Job) Waits() bool { return j.Attempt == 1 && !j.running }
+
+// Snapshot returns the input for estimating the starts of the waiting jobs, or nil.
+func (s *Simulation) Snapshot() *estimate.Snapshot { return core.Snapshot(s.machine, s.Now) }
 
 // Stop stops a job, even if it has not finished.
 func (s *Simulation) Stop(j *Job) {

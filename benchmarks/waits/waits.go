@@ -41,20 +41,25 @@ func Replay(jobs []trace.Job, nodes int, hint Hint, options core.Options) Waits 
 	}
 	s.Tell(core.Synced{})
 	for _, j := range jobs {
-		job := &simulation.Job{Runs: j.Runs}
-		job.Pods, job.GPUs = trace.Pods(j.GPUs, simulation.GPUsPerNode)
-		switch hint {
-		case Model:
-			job.Application = j.Model
-		case Runtime:
-			job.Declares = j.Runs
-		}
+		job := jobOf(j, hint)
 		s.At(simulation.Epoch.Add(j.At), func() { s.Submit(job) })
 	}
 	for len(w.All) < len(jobs) {
 		s.RunUntil(s.Now.Add(time.Hour), func(time.Duration) {})
 	}
 	return w
+}
+
+func jobOf(j trace.Job, hint Hint) *simulation.Job {
+	job := &simulation.Job{Runs: j.Runs}
+	job.Pods, job.GPUs = trace.Pods(j.GPUs, simulation.GPUsPerNode)
+	switch hint {
+	case Model:
+		job.Application = j.Model
+	case Runtime:
+		job.Declares = j.Runs
+	}
+	return job
 }
 
 // mean returns the mean of the waits.

@@ -9,6 +9,8 @@ import (
 type History struct {
 	took []time.Duration
 	runs map[Class]*runs
+	// used holds the ratios of the actual to the declared runtime of the latest gangs that declared one.
+	used []float64
 	// last is the sequence number of the latest run.
 	last uint64
 }
@@ -52,6 +54,26 @@ func (h *History) Add(took time.Duration, of ...Class) {
 		r := h.of(c)
 		r.took = newest(append(r.took, took), maxRuns)
 	}
+}
+
+// AddDeclared records how long a gang ran compared with its declared runtime, unless that is zero.
+func (h *History) AddDeclared(took, declared time.Duration) {
+	if declared > 0 {
+		h.used = newest(append(h.used, float64(took)/float64(declared)), maxTook)
+	}
+}
+
+// Excerpt returns a History that predicts the same for the given runs, and that later changes do not affect.
+func (h *History) Excerpt(of []Run) *History {
+	excerpt := &History{took: slices.Clip(h.took), used: slices.Clip(h.used), runs: map[Class]*runs{}}
+	for i := range of {
+		for _, c := range of[i].Classes {
+			if r := h.runs[c]; r != nil && excerpt.runs[c] == nil {
+				excerpt.runs[c] = &runs{took: slices.Clip(r.took)}
+			}
+		}
+	}
+	return excerpt
 }
 
 // of returns the runs of a class, creating them if necessary, and marks the class as recently used.

@@ -75,7 +75,7 @@ func inTime(seconds []int64) []time.Duration {
 }
 
 // newest returns the last entries of took, up to the given number.
-func newest(took []time.Duration, most int) []time.Duration { return took[max(len(took)-most, 0):] }
+func newest[T any](took []T, most int) []T { return took[max(len(took)-most, 0):] }
 
 func (c *Class) compare(other *Class) int {
 	return cmp.Or(

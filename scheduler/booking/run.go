@@ -25,6 +25,8 @@ type Run struct {
 	// application's earlier runs that Runtime is based on, or zero if the gang declares its runtime.
 	Runtime time.Duration
 	Samples int
+	// Declared is the runtime that the gang itself declares, and TimeLimit is the time after which it is stopped. Each can be zero.
+	Declared, TimeLimit time.Duration
 	// Classes lists the gang's classes, most specific first.
 	Classes []Class
 	// RunsForever is true if the gang is not expected to end on its own.
@@ -54,10 +56,11 @@ func (h *History) Ending(r *Run, now time.Time) Ending {
 	if at, known := r.End(); known && at.After(now) {
 		return Ending{Gang: r.Gang, At: at, Known: true, Runs: r.Samples}
 	}
-	ran := time.Duration(0)
-	if !r.Launched.IsZero() {
-		ran = now.Sub(r.Launched)
-	}
-	left, runs := h.remaining(ran, r.Classes...)
+	left, runs := h.remaining(r.age(now), r.Classes...)
 	return Ending{Gang: r.Gang, At: now.Add(Startup + left + time.Duration(r.Start)*endSpacing), Runs: runs, Late: r.Runtime > 0}
+}
+
+// Cost returns the product of a waiting gang's share of the cluster and its expected runtime in seconds.
+func (h *History) Cost(r *Run, share float64, now time.Time) float64 {
+	return share * (h.Ending(r, now).At.Sub(now) - Startup).Seconds()
 }

@@ -40,7 +40,7 @@ func (g *group) describeMaxRuntime() string {
 func (g *group) run() booking.Run {
 	r := booking.Run{
 		Gang: g.decl.ID, Launched: g.launched, Start: uint64(g.epoch), Runtime: g.expectedRuntime(),
-		Classes: g.runtimeClasses(), RunsForever: !g.endsByItself(),
+		Classes: g.runtimeClasses(), RunsForever: !g.endsByItself(), Declared: g.decl.Runtime, TimeLimit: g.decl.TimeLimit,
 	}
 	if class, named := g.application(); named && r.Runtime > g.maxRuntime() {
 		r.Samples = g.history.Runs(class)
@@ -91,6 +91,7 @@ func (g *group) endsByItself() bool { return !g.decl.RunsForever || g.phase == L
 func (g *group) noteRun() {
 	if g.phase == Started && !g.launched.IsZero() && !g.decl.RunsForever {
 		g.history.Add(g.now.Sub(g.launched), g.runtimeClasses()...)
+		g.history.AddDeclared(g.now.Sub(g.launched), g.decl.Runtime)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"muster.sh/muster/scheduler/admission"
-	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -140,9 +139,7 @@ func (p *pass) isOverQuota(e queue.Entry) bool {
 func (p *pass) sortByCost(gangs []queue.Entry) []queue.Entry {
 	all, costs := p.m.book.ForGangs(), make(map[gang.ID]float64, len(gangs))
 	for _, e := range gangs {
-		run := p.m.groups[e.Gang].run()
-		end := p.m.history.Ending(&run, p.m.now).At
-		costs[e.Gang] = p.m.queues.Request(e.Gang).Share(all) * (end.Sub(p.m.now) - booking.Startup).Seconds()
+		costs[e.Gang] = p.m.history.Cost(new(p.m.groups[e.Gang].run()), p.m.queues.Request(e.Gang).Share(all), p.m.now)
 	}
 	slices.SortStableFunc(gangs, func(a, b queue.Entry) int { return cmp.Compare(costs[a.Gang], costs[b.Gang]) })
 	return gangs

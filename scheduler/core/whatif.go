@@ -44,15 +44,20 @@ type Placing struct {
 func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	defer m.pools.keepSelectors()()
 	defer m.supposeTolerations(&decl)()
+	p := m.predictWithout(supposedGroup(m, decl, priority), maxLine)
+	p.RequestsNodes = p.Verdict.Code == gang.TooBig && m.opts.AskAfter > 0
+	return p
+}
+
+// supposedGroup returns a waiting gang that the Machine does not know.
+func supposedGroup(m *Machine, decl gang.Gang, priority int64) *group {
 	g := newGroup(decl.ID, m.environment)
 	g.decl, g.declared, g.phase = decl, true, Waiting
 	g.decl.Priority = &priority
 	if running := m.groups[decl.AddsTo]; running != nil {
 		g.submitter = running.user()
 	}
-	p := m.predictWithout(g, maxLine)
-	p.RequestsNodes = p.Verdict.Code == gang.TooBig && m.opts.AskAfter > 0
-	return p
+	return g
 }
 
 // WhatIfInstead predicts the outcome for a waiting gang if it had the given roles and, unless queue is empty, were

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strconv"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
@@ -211,4 +212,18 @@ func (b *Book) changed(node string) {
 		b.zonesTouched[node] = true
 		b.zoned[node] = b.table.HasZones(node)
 	}
+}
+
+// Occupants returns all pods, and a pod for each slot that reserves capacity for a gang, in unspecified order.
+func (b *Book) Occupants() []cluster.Pod {
+	pods := slices.Collect(b.table.Pods())
+	for node := range b.charges.slots {
+		for _, s := range b.byNode[node] {
+			if s.KeptFor == "" && b.Counts(s) {
+				id := gang.PodID("slot " + strconv.FormatUint(uint64(s.ID), 10))
+				pods = append(pods, cluster.Pod{ID: id, Gang: s.Gang, Node: node, Request: s.Shape.Request, HostPorts: s.Shape.HostPorts, GPUs: s.Shape.GPUs})
+			}
+		}
+	}
+	return pods
 }

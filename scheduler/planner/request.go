@@ -125,6 +125,15 @@ func (r Request) Unvetoed() Request {
 	return r
 }
 
+// Detached returns a copy of the request that another goroutine can use. It keeps only the requests, the constraints of the shapes
+// and the topology, and uses the quickest planning.
+func (r Request) Detached() Request {
+	r = r.Unvetoed()
+	return Request{
+		Wants: r.Wants, MinFree: r.MinFree, MinFreeInPool: r.MinFreeInPool, Near: r.Near, NearByRole: r.NearByRole, Quick: true, Unexplained: true,
+	}
+}
+
 // Anywhere reports whether the choice of nodes is restricted only by the pods' own requests and constraints (their
 // shapes), and by Closed.
 func (r *Request) Anywhere() bool {

@@ -70,6 +70,17 @@ func (w *Window) SetState(now time.Time) {
 	}
 }
 
+// Advance is like SetState, but moves a recurring window that has ended to its next occurrence.
+func (w *Window) Advance(now time.Time) {
+	if !w.Applies() {
+		return
+	}
+	for w.Period > 0 && !now.Before(w.End) {
+		w.Start, w.End = w.Start.Add(w.Period), w.End.Add(w.Period)
+	}
+	w.SetState(now)
+}
+
 // NextChange returns the first time at which the state of a window changes, or the zero time.
 func NextChange(all []Window) (next time.Time) {
 	note := func(applies bool, at time.Time) {

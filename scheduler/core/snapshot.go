@@ -1,0 +1,144 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+	"time"
+	"unique"
+
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/estimate"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// Snapshot returns the input for estimating starts, or nil if no gang waits for its turn.
+func Snapshot(m *Machine, now time.Time) *estimate.Snapshot {
+	waiters := firstWaiters(m, estimate.MaxWaiters)
+	if len(waiters) == 0 {
+		return nil
+	}
+	return snapshotOf(m, waiters, now)
+}
+
+// SnapshotWith is like Snapshot, for the start of a gang that WhatIf has found to wait. It returns nil if the gang would not be
+// among the first waiting gangs.
+func SnapshotWith(m *Machine, decl gang.Gang, priority int64, now time.Time) *estimate.Snapshot {
+	defer m.pools.keepSelectors()()
+	g := supposedGroup(m, decl, priority)
+	waiters := firstWaiters(m, estimate.MaxWaiters-1)
+	e := g.queueEntry()
+	omitsEarlier := len(waiters) == estimate.MaxWaiters-1 && m.queues.Ahead(e) > 0 &&
+		!slices.ContainsFunc(waiters, func(w *group) bool { return w.queueName() == e.Queue && e.Before(w.queueEntry()) })
+	if omitsEarlier {
+		return nil
+	}
+	s := snapshotOf(m, append(waiters, g), now)
+	s.Only = decl.ID
+	return s
+}
+
+// SnapshotVersion changes when a Snapshot would change for another reason than the time.
+func SnapshotVersion(m *Machine) [3]uint64 {
+	return [3]uint64{m.queues.Changes(), m.book.Changes().Freed, m.holds.Version()}
+}
+
+// AwaitsTurn reports whether a waiting gang with the given verdict starts by itself when other gangs or windows end.
+func AwaitsTurn(code gang.Code) bool {
+	return waitsForTurn(code) || code == gang.AtLimit || code == gang.InWindow || code == gang.BackedOff
+}
+
+// firstWaiters returns the gangs that have a hold, and then the same number of gangs from the head of each queue.
+func firstWaiters(m *Machine, limit int) (first []*group) {
+	add := func(g *group) {
+		if g.phase == Waiting && AwaitsTurn(g.verdictCode()) && !g.isUnplaceable() && !g.attempt.heldByServices {
+			first = append(first, g)
+		}
+	}
+	for _, h := range m.holds.All() {
+		add(m.groups[h.Gang])
+	}
+	for e := range m.queues.Interleaved() {
+		if len(first) >= limit {
+			return first[:limit]
+		}
+		if m.holds.Of(e.Gang) == nil {
+			add(m.groups[e.Gang])
+		}
+	}
+	return first[:min(len(first), limit)]
+}
+
+func snapshotOf(m *Machine, waiters []*group, now time.Time) *estimate.Snapshot {
+	s := &estimate.Snapshot{
+		Now: latest(now, m.now), Pods: m.book.Occupants(), Windows: slices.Clone(m.windows.All), Queues: m.queues.Copy(),
+		Running: slices.Collect(m.outlook("", queue.Root).Runs), Depth: m.opts.Backfill, ForecastGrace: m.opts.ForecastGrace,
+	}
+	for _, row := range m.book.Empty().Rows {
+		s.Nodes = append(s.Nodes, row.Node)
+	}
+	supposePreemptionsDone(m, s)
+	slices.SortFunc(s.Running, func(a, b booking.Run) int { return cmp.Compare(a.Gang, b.Gang) })
+	runs := slices.Clone(s.Running)
+	for _, g := range waiters {
+		s.Waiters = append(s.Waiters, snapshotWaiter(m, g))
+		runs = append(runs, s.Waiters[len(s.Waiters)-1].Run)
+	}
+	s.History = m.history.Excerpt(runs)
+	return s
+}
+
+// supposePreemptionsDone replaces the victims in a snapshot by the waiting gangs that get their capacity.
+func supposePreemptionsDone(m *Machine, s *estimate.Snapshot) {
+	victims := map[gang.PodID]bool{}
+	for _, pre := range m.holds.Preemptions() {
+		g := m.groups[pre.For]
+		if g == nil || g.phase != Waiting {
+			continue
+		}
+		for id := range pre.Departing {
+			victims[id] = true
+		}
+		for _, node := range ordered.Keys(pre.Takes) {
+			s.Pods = append(s.Pods, cluster.Pod{ID: gang.PodID(string(pre.For) + " " + node), Gang: pre.For, Node: node, Request: pre.Takes[node].Request})
+		}
+		run := g.run()
+		run.Launched = latest(s.Now, m.victimsGoneBy(g))
+		s.Running = append(s.Running, run)
+		s.Queues.Charge(pre.For, g.queueName(), g.demand(g.need()))
+	}
+	s.Pods = slices.DeleteFunc(s.Pods, func(p cluster.Pod) bool {
+		if victims[p.ID] {
+			s.Queues.Discharge(p.Gang, m.book.Node(p.Node).PodQuota(p.Request, p.GPUs))
+		}
+		return victims[p.ID]
+	})
+}
+
+func snapshotWaiter(m *Machine, g *group) estimate.Waiter {
+	w := estimate.Waiter{Run: g.run(), Rank: g.rank(), NotBefore: g.backedOffUntil(), Evictable: g.mayPassOnForecast(), Stay: *g.stay()}
+	w.Run.Start, w.Stay.IsIn = uint64(m.epoch), nil
+	if w.Request, w.Kind = unique.Make(string(g.decl.ID)), unique.Make(string(g.decl.ID)+" "); len(g.order) > 0 {
+		w.Request, w.Kind = g.kinds().request, g.kinds().run
+	}
+	n := g.need()
+	addOption := func() {
+		r := m.request(g, n)
+		c := m.claimOf(g, n, &r)
+		isKnown := func(o estimate.Option) bool { return slices.EqualFunc(o.Request.Wants, r.Wants, samePool) }
+		if !slices.ContainsFunc(w.Options, isKnown) {
+			w.Options = append(w.Options, estimate.Option{Request: r.Detached(), Demand: c.Demand, Class: c.Class})
+		}
+	}
+	if addOption(); g.usesPools() {
+		g.inEachAssignment(addOption)
+	}
+	if h := m.holds.Booking(g.decl.ID); h != nil {
+		w.Booking, w.Promised = new(h.Forecast), h.Promised
+		w.Booking.Layout.Wants = planner.Request{Wants: h.Layout.Wants}.Detached().Wants
+	}
+	return w
+}
