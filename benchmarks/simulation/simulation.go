@@ -333,7 +333,7 @@ func (j *Job) ID() gang.ID { return j.id }
 func (j *Job) Waits() bool { return j.Attempt == 1 && !j.running }
 
 // Snapshot returns the input for estimating the starts of the waiting jobs, or nil.
-func (s *Simulation) Snapshot() *estimate.Snapshot { return core.Snapshot(s.machine, s.Now) }
+func (s *Simulation) Snapshot() *estimate.Snapshot { return core.EstimateInput(s.machine, s.Now) }
 
 // Stop stops a job, even if it has not finished.
 func (s *Simulation) Stop(j *Job) {

@@ -56,6 +56,7 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 		return f
 	}
 	f.Place, f.Verdict, f.Start, f.Estimate = result.Ahead+1, result.Verdict, "unknown", result.Estimate
+	f.WhyNoEstimate = result.WhyNoEstimate
 	if f.Evicted = result.Evicted; f.Evicted != "" {
 		f.Estimate = nil // The estimate assumes that running jobs end by themselves.
 	}

@@ -91,7 +91,9 @@ type Forecast struct {
 	Warnings []string           `json:"warnings,omitempty" doc:"Probable mistakes in a job that would start."`
 	Unknown  string             `json:"unknown,omitempty" doc:"The reason why no forecast is available."`
 
-	Estimate *explainv1.Start `json:"estimate,omitempty" doc:"The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate."`
+	Estimate *explainv1.Start `json:"estimate,omitempty" doc:"The estimated start of a job that would wait, in likely, supposed or by. Omitted if the runtimes of other jobs allow no estimate."`
+
+	WhyNoEstimate string `json:"whyNoEstimate,omitempty" doc:"What is missing for an estimate, if that is known."`
 }
 
 // State is the lifecycle state of a job. The set of states is fixed.

@@ -26,6 +26,7 @@ var schemaNames = map[string]string{
 	"v1.Placing":     "PodPlacement",
 	"v1.RuledOut":    "ExcludedNodes",
 	"v1.Slot":        "GangSlot",
+	"v1.Likely":      "LikelyStart",
 	"v1.Start":       "StartPlan",
 	"v1.Step":        "StartPlanStep",
 	"v1.Window":      "WindowOccurrence",

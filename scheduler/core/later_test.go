@@ -171,6 +171,7 @@ func TestExplanationsDoNotChangeDecisions(t *testing.T) {
 				asked.Machine.QuotaUse(r.Gang)
 				asked.Machine.Alternatives(r.Gang)
 			}
+			estimates(asked)
 			if got, want := asked.Machine.Records(), other.Machine.Records(); !reflect.DeepEqual(got, want) {
 				t.Fatalf("after the queries the gangs are %+v, want %+v", got, want)
 			}

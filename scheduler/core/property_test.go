@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/estimate"
 )
 
 // minSteps is the minimum number of events in each history.
@@ -28,6 +29,9 @@ func TestHistories(t *testing.T) {
 		h.Step(core.Synced{})
 		for h.steps < minSteps {
 			h.act()
+		}
+		if s := core.EstimateInput(h.Machine, h.Now); s != nil && h.steps%4 == 0 { // The replay shows that an estimate changes nothing.
+			estimate.Simulate(s)
 		}
 		h.windDown()
 		h.checkReplay()

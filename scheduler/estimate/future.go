@@ -43,6 +43,7 @@ type future struct {
 type waiter struct {
 	*Waiter
 	rank admission.Rank
+	stay *window.Stay
 	// cost orders the gangs in a backfill round.
 	cost float64
 }
@@ -87,6 +88,8 @@ func (f *future) addPod(p cluster.Pod) {
 
 func (f *future) enqueue(given *Waiter) {
 	w, id, awaited := &waiter{Waiter: given, rank: given.Rank}, given.Rank.Gang, &given.Options[0]
+	w.stay = new(given.Stay)
+	w.stay.IsIn = func(above string) bool { return f.queues.IsIn(given.Rank.Queue, above) }
 	w.cost = f.History.Cost(new(f.runOf(w)), awaited.Demand.All.Share(f.book.ForGangs()), f.now)
 	f.waiting[id] = w
 	f.queues.Add(w.rank.Entry)
@@ -206,7 +209,9 @@ func (f *future) advance() bool {
 }
 
 func (f *future) outlook(owner gang.ID, under string) *booking.Outlook {
-	f.work += 20 + len(f.running) + len(f.Nodes)
+	if f.work += len(f.running) / 10; under == queue.Root { // The caller goes on to book nodes.
+		f.work += 30 + len(f.running) + len(f.Nodes)
+	}
 	return &booking.Outlook{
 		Now: f.now, Book: f.book, History: f.History, Exists: func(id gang.ID) bool { return f.running[id] != nil },
 		Runs: func(yield func(booking.Run) bool) {

@@ -19,8 +19,16 @@ type pass struct {
 	// failed holds the requests and kinds that cannot start, and failures counts them by queue.
 	failed   map[unique.Handle[string]]bool
 	failures map[string]int
+	// noRoom holds the pods that do not fit, whatever their queue.
+	noRoom map[pods]bool
 	// led holds the lines whose first gang waits.
 	led map[line]bool
+}
+
+// pods identifies equal requests to which the same windows are closed.
+type pods struct {
+	request unique.Handle[string]
+	windows string
 }
 
 // line identifies the gangs of one queue that wait for the same nodes or limit.
@@ -35,8 +43,9 @@ func (f *future) offer() {
 	f.holds.ForgetShares()
 	p := &pass{
 		future: f, turn: f.queues.Turn(), considered: map[*waiter]bool{}, failed: map[unique.Handle[string]]bool{},
-		failures: map[string]int{}, led: map[line]bool{},
+		failures: map[string]int{}, noRoom: map[pods]bool{}, led: map[line]bool{},
 	}
+	f.work += len(f.waiting) / 10
 	booked := f.holds.Bookings()
 	for f.Depth > 0 || len(p.led) == 0 {
 		e, more := p.turn.Peek()
@@ -57,7 +66,6 @@ func (f *future) offer() {
 }
 
 func (p *pass) skips(w *waiter) bool {
-	p.work += len(p.considered) % 2 // A skipped gang costs little.
 	return w == nil || p.considered[w] || p.queues.Backfills(w.rank.Queue) && (p.failed[w.Request] || p.failed[w.Kind])
 }
 
@@ -97,8 +105,14 @@ func (p *pass) consider(w *waiter) {
 		return
 	}
 	run, obstacle := p.runOf(w), admission.None
+	closed, _ := p.calendar.Key(w.stay, p.now)
+	p.work += 2 + len(p.Windows)/10
 	for i := range w.Options {
-		p.work += 3 + len(p.Nodes)/20
+		key := pods{w.Options[i].Pods, string(closed)}
+		if p.noRoom[key] {
+			continue
+		}
+		p.work += 3 + len(p.Nodes)/40
 		j := &admission.Job{
 			Claim: *p.claimOf(w, &w.Options[i]), End: p.History.Ending(&run, p.now), RunsForever: run.RunsForever, Evictable: w.Evictable,
 		}
@@ -107,7 +121,7 @@ func (p *pass) consider(w *waiter) {
 			p.start(w, j, &d)
 			return
 		}
-		obstacle = max(obstacle, d.Obstacle)
+		obstacle, p.noRoom[key] = max(obstacle, d.Obstacle), d.Obstacle == admission.Capacity
 	}
 	p.await(w)
 	p.failed[w.Kind], p.failed[w.Request] = true, obstacle <= admission.Quota && len(p.Windows) == 0
@@ -120,10 +134,10 @@ func (p *pass) consider(w *waiter) {
 // await gives a gang a hold if it is the first of its class.
 func (p *pass) await(w *waiter) {
 	c := p.claimOf(w, &w.Options[0])
-	pods := c.Request
+	request := c.Request
 	if lacks := p.queues.CheckLimits(c.Queue, c.Demand); lacks != nil && !lacks.OfCluster() {
 		c.Class, c.Request.Wants = admission.Class{Queue: lacks.Queue, Resource: lacks.Resource}, nil
-		c.Request.MinFree, pods.MinFree = resource.Vector{}, resource.Vector{}
+		c.Request.MinFree, request.MinFree = resource.Vector{}, resource.Vector{}
 	}
 	key := line{c.Queue, c.Class}
 	if p.led[key] && p.holds.Of(c.Gang) == nil || c.Asks.HasLent() {
@@ -138,7 +152,7 @@ func (p *pass) await(w *waiter) {
 			p.holds.AwaitShare(c)
 		}
 	case c.Class.IsQuota():
-		p.holds.Hold(c).Pods = pods
+		p.holds.Hold(c).Pods = request
 	default:
 		h := p.holds.Hold(c)
 		if p.renew(h); !h.Found {
@@ -158,10 +172,9 @@ func (f *future) claimOf(w *waiter, o *Option) *admission.Claim {
 	c := &admission.Claim{Rank: w.rank, Class: o.Class, Request: o.Request, Demand: o.Demand, Runtime: w.Run.Runtime}
 	c.Asks = o.Demand.All
 	if len(f.calendar.Current) > 0 {
-		calendar, stay := f.calendar, w.Stay
-		stay.IsIn = func(above string) bool { return f.queues.IsIn(c.Queue, above) }
-		c.Request.Closed = calendar.Closed(&stay, f.now)
-		c.Request.ClosedAt = func(at time.Time) func(string) bool { return calendar.ClosedLater(&stay, at) }
+		calendar, stay := f.calendar, w.stay
+		c.Request.Closed = calendar.Closed(stay, f.now)
+		c.Request.ClosedAt = func(at time.Time) func(string) bool { return calendar.ClosedLater(stay, at) }
 	}
 	return c
 }

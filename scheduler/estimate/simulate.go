@@ -9,11 +9,11 @@ import (
 	"muster.sh/muster/scheduler/gang"
 )
 
+// The work of a simulation is bounded. Its unit is about a microsecond. The first future may use maxWork. The others share
+// usualWork, and may cover only the first gangs, for which chance matters most.
 const (
-	// maxFutures is the number of futures in a simulation. A simulation begins no further future once it has done usualWork, and
-	// stops its first future at maxWork. The unit is about a microsecond.
-	maxFutures         = 24
-	usualWork, maxWork = 250_000, 4_000_000
+	minFutures, maxFutures = 7, 24
+	usualWork, maxWork     = 300_000, 6_000_000
 )
 
 // Missing is the reason why a gang has no estimate.
@@ -50,37 +50,56 @@ type wait struct {
 func Simulate(s *Snapshot) *Simulation {
 	runtimes := s.History.Runtimes(s.Running, s.Now)
 	lacksRuntimes := slices.ContainsFunc(s.Running, func(r booking.Run) bool { return !runtimes.CanPredict(&r, s.Now) })
-	waits, missing, futures := map[gang.ID][]float64{}, NoEnd, 0
+	missing, limit := NoEnd, maxWork
 	if lacksRuntimes || slices.ContainsFunc(s.Waiters, func(w Waiter) bool { return !runtimes.CanPredict(&w.Run, w.Run.Launched) }) {
 		missing = NoRuntimes
 	}
-	for work := 0; futures < maxFutures && work < usualWork; futures++ {
-		f := newFuture(s, runtimes, uint64(futures))
-		if !f.play(maxWork) {
-			missing = TooFarBack
-		}
-		for id, at := range f.starts {
-			waits[id] = append(waits[id], logOf(at.Sub(s.Now)))
-		}
-		work += f.work
+	if s.Only != "" { // A caller waits for the result.
+		limit = 2 * usualWork
+	}
+	first := newFuture(s, runtimes, 0)
+	setup := first.work
+	if !first.play(limit) {
+		missing = TooFarBack
+	}
+	futures, each := []map[gang.ID]time.Time{first.starts}, usualWork/(minFutures-1)
+	for work := 0; len(futures) < maxFutures && work < usualWork && setup < each; {
+		f := newFuture(s, runtimes, uint64(len(futures)))
+		f.play(each)
+		futures, work = append(futures, f.starts), work+f.work
 	}
 	result := &Simulation{At: s.Now, waits: make(map[gang.ID]wait, len(s.Waiters))}
 	for i := range s.Waiters {
 		r := &s.Waiters[i].Rank
-		switch samples := waits[r.Gang]; {
-		case s.Only != "" && r.Gang != s.Only:
-		case 2*len(samples) <= futures:
-			result.waits[r.Gang] = wait{since: r.WaitsSince, missing: missing}
-		default:
-			slices.Sort(samples)
-			samples = append(samples, slices.Repeat(samples[len(samples)-1:], futures-len(samples))...)
-			result.waits[r.Gang] = wait{
-				since: r.WaitsSince, low: quantile(samples, tail), median: quantile(samples, .5), high: quantile(samples, 1-tail),
-				isBound: lacksRuntimes,
-			}
+		if s.Only != "" && r.Gang != s.Only {
+			continue
 		}
+		w := wait{since: r.WaitsSince, missing: missing}
+		if samples := samplesOf(r.Gang, futures, s.Now); samples != nil {
+			w.low, w.median, w.high = quantile(samples, tail), quantile(samples, .5), quantile(samples, 1-tail)
+			w.isBound, w.missing = lacksRuntimes, ""
+		}
+		result.waits[r.Gang] = w
 	}
 	return result
+}
+
+// samplesOf returns the logarithms of a gang's waits, sorted. The longest wait stands in for the futures that end before the gang's
+// start. If those are the majority, only the first future counts.
+func samplesOf(id gang.ID, futures []map[gang.ID]time.Time, now time.Time) (samples []float64) {
+	for _, starts := range futures {
+		if at, hasStarted := starts[id]; hasStarted {
+			samples = append(samples, logOf(at.Sub(now)))
+		}
+	}
+	if 2*len(samples) > len(futures) {
+		slices.Sort(samples)
+		return append(samples, slices.Repeat(samples[len(samples)-1:], len(futures)-len(samples))...)
+	}
+	if _, hasStarted := futures[0][id]; hasStarted {
+		return samples[:1]
+	}
+	return nil
 }
 
 // shortWait is added to a wait before its logarithm is taken, because differences of a few seconds do not matter.

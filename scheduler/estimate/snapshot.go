@@ -67,4 +67,6 @@ type Option struct {
 	Request planner.Request
 	Demand  queue.Demand
 	Class   admission.Class
+	// Pods is equal for equal requests.
+	Pods unique.Handle[string]
 }

@@ -20,11 +20,16 @@ type allowance struct {
 // spend runs a search unless the time allowance is used up, and reports whether the search ran.
 func (a *allowance) spend(now func() time.Time, search func()) bool {
 	began := now()
-	a.left, a.at = min(a.left+began.Sub(a.at)/shareOfTime, maxAllowance), began
-	if a.left <= 0 {
+	if !a.refill(began, shareOfTime) {
 		return false
 	}
 	search()
 	a.left -= now().Sub(began)
 	return true
+}
+
+// refill adds a part of the time since the last call, and reports whether time is left.
+func (a *allowance) refill(now time.Time, part time.Duration) bool {
+	a.left, a.at = min(a.left+now.Sub(a.at)/part, maxAllowance), now
+	return a.left > 0
 }

@@ -45,6 +45,8 @@ type API struct {
 	Quarantine func(node string) string
 	// Window converts the spec of a hypothetical window. If the spec has no start and no schedule, the result has no start either.
 	Window func(name string, spec *v1alpha1.NodeWindowSpec, now time.Time) window.Window
+	// Estimates may be nil.
+	Estimates *Estimates
 	// Admits reports whether the caller is within the rate limit.
 	Admits func(r *http.Request) bool
 
@@ -149,10 +151,22 @@ func (a *API) Gangs(r *http.Request) (*v1.GangList, error) {
 		records = records[:q.limit]
 		list.Continue = token(string(records[q.limit-1].Gang))
 	}
-	for i := range records {
-		list.Items = append(list.Items, gangOf(&records[i]))
-	}
+	list.Items = append(list.Items, a.gangsOf(r.Context(), records...)...)
 	return list, nil
+}
+
+// gangsOf converts records, and adds the likely starts of the waiting gangs.
+func (a *API) gangsOf(ctx context.Context, records ...core.Record) []v1.Gang {
+	var starts *Starts
+	if slices.ContainsFunc(records, func(r core.Record) bool { return r.Start != nil && core.AwaitsTurn(r.Verdict.Code) }) {
+		starts = a.Estimates.Current(ctx)
+	}
+	gangs := make([]v1.Gang, len(records))
+	for i := range records {
+		gangs[i] = gangOf(&records[i])
+		starts.addTo(gangs[i].Start, &records[i], a.Now())
+	}
+	return gangs
 }
 
 // visibleNamespaces returns a function that reports whether the caller may see a namespace, which requires permission

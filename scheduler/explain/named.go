@@ -28,7 +28,7 @@ func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := gangOf(record)
+	g := a.gangsOf(r.Context(), *record)[0]
 	if a.PrePull != nil {
 		g.PrePull = a.PrePull(record.Gang)
 	}

@@ -99,6 +99,9 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 		}
 	}
 	out := predictionOf(&f)
+	if waitsForEnds := core.AwaitsTurn(f.Verdict.Code) && f.Evicted == ""; waitsForEnds && q.InPlaceOf == nil {
+		a.Estimates.suppose(r.Context(), &g, priority, &out)
+	}
 	return &out, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/klog/v2"
 	kubescheduler "k8s.io/kubernetes/pkg/scheduler"
 	schedulerconfig "k8s.io/kubernetes/pkg/scheduler/apis/config"
 	frameworkruntime "k8s.io/kubernetes/pkg/scheduler/framework/runtime"
@@ -20,6 +21,7 @@ import (
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/dryrun"
 	"muster.sh/muster/scheduler/effects"
+	"muster.sh/muster/scheduler/explain"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/hold"
 	"muster.sh/muster/scheduler/planner"
@@ -59,6 +61,10 @@ func assemble(ctx context.Context, c *config.SchedulerConfiguration, on cluster)
 			e.observe(ctx, event, decisions, took)
 		},
 	})
+	e.estimates = &explain.Estimates{
+		Querier: e.loop, Now: time.Now, Patience: estimatePatience,
+		Failed: func(err error) { klog.FromContext(ctx).Error(err, "Cannot estimate start times") },
+	}
 	e.latch = plugin.NewLatch(board.Placement, e.loop.Post)
 
 	e.broadcast = events.NewBroadcaster(&events.EventSinkImpl{Interface: on.Kubernetes.EventsV1()})
@@ -180,3 +186,6 @@ var requestKinds = map[config.AutoscalingRequest]effects.RequestKind{
 func autoscaling(c *config.Autoscaling) effects.Autoscaling {
 	return effects.Autoscaling{Request: requestKinds[c.Request], Class: c.ProvisioningClassName, MarkPods: c.MarkPods}
 }
+
+// estimatePatience is how long a request waits for new start estimates.
+const estimatePatience = 700 * time.Millisecond

@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/dryrun"
+	"muster.sh/muster/scheduler/explain"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/hold"
 	"muster.sh/muster/scheduler/journal"
@@ -52,6 +53,7 @@ type engine struct {
 	feed       feed
 	writes     writes
 	metrics    *metrics
+	estimates  *explain.Estimates
 	recording  recording
 	// userOf returns the user of the gangs that a caller submits.
 	userOf func(*http.Request) string
@@ -148,6 +150,7 @@ func (e *engine) act(ctx context.Context) error {
 	routines.Go(func() { e.loop.Run(ctx); e.journal.Close() })
 	routines.Go(func() { e.writes.Run(ctx) })
 	routines.Go(func() { e.checker.Run(ctx) })
+	routines.Go(func() { e.estimates.Run(ctx) })
 	routines.Go(func() { e.contention.Run(ctx, func() { e.wake(ctx) }) })
 
 	if err := e.feed.Start(ctx, e.loop.Post); err != nil {

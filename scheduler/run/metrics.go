@@ -27,6 +27,15 @@ var (
 		Help:    "Time from the creation of a gang to its start, by queue.",
 		Buckets: prometheus.ExponentialBuckets(1, 4, 9),
 	}, []string{"queue"})
+	estimateOutcomes = prometheus.NewCounterVec(prometheus.CounterOpts{
+		Namespace: namespace, Name: "start_estimates_total",
+		Help: "Gangs that started before (early), inside (within) or after (late) the range of their first start estimate.",
+	}, []string{"outcome"})
+	estimateError = prometheus.NewHistogram(prometheus.HistogramOpts{
+		Namespace: namespace, Name: "start_estimate_error_seconds",
+		Help:    "Time between the first likely start of a gang and its actual start.",
+		Buckets: prometheus.ExponentialBuckets(1, 2, 20),
+	})
 	stepTime = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "step_seconds",
 		Help:    "Time to process one event, including planning.",
@@ -63,7 +72,7 @@ var current atomic.Pointer[metrics]
 
 // collectors returns all of the scheduler's collectors.
 func collectors() []prometheus.Collector {
-	return []prometheus.Collector{gangWait, queueWait, stepTime, vetoes, apiWrites, gauges{}}
+	return []prometheus.Collector{gangWait, queueWait, estimateOutcomes, estimateError, stepTime, vetoes, apiWrites, gauges{}}
 }
 
 var register = sync.OnceFunc(func() {
@@ -98,6 +107,10 @@ func (m *metrics) step(event core.Stamped, decisions []core.Decision, took time.
 			// The number of label values is bounded, because gangs start only in the default queue and in queues that
 			// have a Queue object.
 			queueWait.WithLabelValues(r.Queue).Observe(waited)
+		}
+		if e, isEstimated := m.engine.estimates.Score(open.Gang, event.At); isEstimated {
+			estimateOutcomes.WithLabelValues(string(e.Outcome(event.At))).Inc()
+			estimateError.Observe(event.At.Sub(e.At).Abs().Seconds())
 		}
 	}
 }

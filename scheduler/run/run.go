@@ -75,7 +75,7 @@ func (e *engine) endpoints(ready <-chan struct{}, watchdog *leaderelection.Healt
 		more: func(may authorizer.Authorizer, replicas *visibility.Replicas) map[string]http.Handler {
 			api := &explain.API{
 				Querier: e.loop, Leads: e.leads, MayList: mayListPods(may), Admits: newCallers(clock.RealClock{}).admits,
-				UserOf: e.userOf, Window: source.SupposeWindow,
+				UserOf: e.userOf, Window: source.SupposeWindow, Estimates: e.estimates,
 				Now: time.Now, Shape: e.shapeOf, Settings: settingsOf, PodsOf: e.podsOf, PrePull: e.prePull, Quarantine: e.quarantine,
 				Priority: func(class string) (int64, bool) { return e.priority(class) },
 			}

@@ -247,6 +247,10 @@ type Start struct {
 	// By replaces Supposed if the gang also waits for gangs with an unknown runtime. It is the estimated start if those
 	// gangs keep running, so the gang can start earlier.
 	By time.Time `json:"by,omitzero"`
+	// Likely is the likely start, from declared and learned runtimes. The first 1,000 waiting gangs have it, also in lists.
+	Likely *Likely `json:"likely,omitempty"`
+	// WhyNoEstimate names what is missing for Likely, if Unknown does not.
+	WhyNoEstimate string `json:"whyNoEstimate,omitempty"`
 	// Steps lists, in order, the steps that lead to the start. It is set only for the gang at the head of the queue,
 	// and only in responses for a single gang.
 	Steps []Step `json:"steps,omitempty"`
@@ -254,6 +258,16 @@ type Start struct {
 	Placings []Placing `json:"placings,omitempty"`
 	// Members lists each member with its node. It is set under the same conditions as Steps, for up to 12 members.
 	Members []PlannedMember `json:"members,omitempty"`
+}
+
+// Likely is a likely start time, with a range that holds about 80 % of the actual starts.
+type Likely struct {
+	// At is the time that the start is as likely to precede as to follow.
+	At time.Time `json:"at"`
+	// Earliest is the beginning of the range.
+	Earliest time.Time `json:"earliest"`
+	// Latest is the end of the range. It is not a promise.
+	Latest time.Time `json:"latest"`
 }
 
 // PlannedMember is a member of a waiting gang and the node that it is expected to get.

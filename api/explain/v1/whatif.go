@@ -75,9 +75,9 @@ type Prediction struct {
 	RequestsNodes bool `json:"requestsNodes,omitempty"`
 	// Ahead is the number of waiting gangs that would be ahead in the queue.
 	Ahead int `json:"ahead"`
-	// Estimate is the start estimate, if the gang would wait and a time is known. Either Supposed or By is set.
+	// Estimate is the start estimate, if the gang would wait and a time is known. It has Likely, one of Supposed and By, or both.
 	Estimate *Start `json:"estimate,omitempty"`
-	// WhyNoEstimate is set if a limit or a window prevents an estimate.
+	// WhyNoEstimate names what prevents an estimate, if that is known.
 	WhyNoEstimate string `json:"whyNoEstimate,omitempty"`
 }
 

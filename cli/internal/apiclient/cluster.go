@@ -29,6 +29,7 @@ type Cluster struct {
 	Kube      kubernetes.Interface
 	Namespace string
 	Note      Notifier
+	Config    *rest.Config
 
 	settings atomic.Pointer[SchedulerSettings]
 }
@@ -80,6 +81,7 @@ func (c *Caller) Connect() (*Cluster, error) {
 		return nil, err
 	}
 	conn := &Cluster{WithWatch: tolerantClient{lenient.Client{Client: objects}, objects}, Kube: pods, Namespace: namespace, Note: c.Note}
+	conn.Config = config
 	conn.Server, err = c.Server()
 	return conn, err
 }

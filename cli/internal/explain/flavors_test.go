@@ -6,13 +6,14 @@ import (
 	"time"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/cli/internal/output"
 )
 
 func TestTheStartTimeNamesASoonerFlavor(t *testing.T) {
 	booked := time.Now().Truncate(time.Minute).Add(2*time.Hour + time.Second)
-	roundedUp := clock(booked.Add(time.Minute))
+	roundedUp := output.Clock(booked.Add(time.Minute))
 	for sooner, want := range map[time.Duration]string{
-		time.Hour:   "about " + clock(booked.Add(-time.Hour)) + " in another flavor; otherwise " + roundedUp + " at the latest",
+		time.Hour:   "about " + output.Clock(booked.Add(-time.Hour)) + " in another flavor; otherwise " + roundedUp + " at the latest",
 		time.Second: roundedUp + " at the latest",
 	} {
 		g := &explainv1.Gang{Start: &explainv1.Start{At: booked, Supposed: booked.Add(-sooner)}}

@@ -127,9 +127,9 @@ func endOf(g *explainv1.Gang) string {
 		return ""
 	}
 	if late := time.Since(at); late >= time.Second {
-		return "expected at " + clock(at) + ", " + duration.HumanDuration(late) + " ago" + from
+		return "expected at " + output.Clock(at) + ", " + duration.HumanDuration(late) + " ago" + from
 	}
-	return "about " + clock(at) + ", in " + duration.HumanDuration(max(time.Until(at), 0)) + from
+	return "about " + output.Clock(at) + ", in " + duration.HumanDuration(max(time.Until(at), 0)) + from
 }
 
 // startOf describes when a gang will start, or returns "" if nothing is known.
@@ -142,25 +142,36 @@ func startOf(g *explainv1.Gang) string {
 		return ""
 	}
 	text := "unknown: " + s.Unknown
+	if s.WhyNoEstimate != "" && s.Nodes == 0 {
+		text = "unknown: " + s.WhyNoEstimate
+	} else if s.WhyNoEstimate != "" {
+		text += ", and " + s.WhyNoEstimate
+	}
 	switch {
 	case !s.At.IsZero(): // An upper bound is rounded up.
 		text = fmt.Sprintf("%s at the latest, in %s, on %s",
-			clockAfter(s.At), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
+			output.ClockAfter(s.At), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
+		if s.Likely != nil && s.At.Sub(s.Likely.At) > 2*time.Minute && cmp.Or(s.Supposed, s.By).IsZero() {
+			text += "; likely " + output.LikelyStart(s.Likely)
+		}
+	case s.Likely != nil:
+		text = fmt.Sprintf("likely %s, in %s; 80 %% chance from %s",
+			output.Clock(s.Likely.At), duration.HumanDuration(max(time.Until(s.Likely.At), 0)), output.LikelyRange(s.Likely))
 	case !s.Supposed.IsZero():
 		text = estimateText(s) + ", if the jobs ahead of it start and end on time, and no other job goes first"
 	case !s.By.IsZero():
 		text = estimateText(s) + ", unless other jobs go first; sooner if jobs without a declared runtime end"
-	case g.Verdict.Code == "OverQuota" && s.Nodes == 0:
+	case g.Verdict.Code == "OverQuota" && s.Nodes == 0 && s.WhyNoEstimate == "":
 		text = "unknown: other jobs must first release quota or capacity"
 	case s.Nodes > 0:
 		text += "; " + output.CountWithVerb(s.Nodes, "node") + " reserved for this job, unless a job goes before it"
 	}
-	if s.Moved != "" && cmp.Or(s.At, s.Supposed, s.By).IsZero() {
+	if s.Moved != "" && cmp.Or(s.At, s.Supposed, s.By).IsZero() && s.Likely == nil {
 		text += "; the previous estimate no longer holds: " + s.Moved
 	} else if s.Moved != "" {
 		text += "; later than previously estimated: " + s.Moved
 	}
-	if sooner := cmp.Or(s.Supposed, s.By); !sooner.IsZero() && !s.At.IsZero() && clock(sooner) != clock(s.At) {
+	if sooner := cmp.Or(s.Supposed, s.By); !sooner.IsZero() && !s.At.IsZero() && output.Clock(sooner) != output.Clock(s.At) {
 		return estimateText(s) + " in another flavor; otherwise " + text
 	}
 	return text
@@ -178,7 +189,7 @@ func endingsText(s *explainv1.Start) string {
 		for _, ended := range step.Ended {
 			name := ended.Namespace + "/" + ended.Name
 			if !step.At.IsZero() {
-				name += " at " + clock(step.At)
+				name += " at " + output.Clock(step.At)
 			}
 			names = append(names, name)
 		}
@@ -198,15 +209,12 @@ func endingsText(s *explainv1.Start) string {
 // maxEndings limits the number of jobs that endingsText names.
 const maxEndings = 6
 
-// clockAfter formats an upper bound, which must not be rounded down.
-func clockAfter(t time.Time) string { return clock(t.Add(time.Minute - 1)) }
-
 // estimateText returns an estimated start time in the words that the console also uses.
 func estimateText(s *explainv1.Start) string {
 	if !s.By.IsZero() {
-		return "probably by " + clockAfter(s.By)
+		return "probably by " + output.ClockAfter(s.By)
 	}
-	return "about " + clock(s.Supposed)
+	return "about " + output.Clock(s.Supposed)
 }
 
 // holdersText lists the gangs that use the quota that a gang waits for.
@@ -229,7 +237,7 @@ func holdersText(q *explainv1.QuotaUse) string {
 			amount = resource.Describe(q.Resource, value)
 		}
 		if !h.Ends.IsZero() {
-			amount += " until " + clock(h.Ends)
+			amount += " until " + output.Clock(h.Ends)
 		}
 		text := fmt.Sprintf("%s (%s)", name, amount)
 		if times[text]++; times[text] == 1 {
@@ -279,14 +287,6 @@ func alternativesText(all []explainv1.Alternative) string {
 		text += fmt.Sprintf(" (if you submit it again, %s will go first)", output.Count(behind, "waiting job"))
 	}
 	return text
-}
-
-// clock formats a time in the local time zone. It includes the date unless the date is today.
-func clock(at time.Time) string {
-	if at = at.Local(); at.Format(time.DateOnly) == time.Now().Format(time.DateOnly) {
-		return at.Format("15:04")
-	}
-	return at.Format("Mon 2 Jan 15:04")
 }
 
 // podsText counts the running pods. It does not call the pods beyond the minimum count optional, because a PodGroup's

@@ -114,13 +114,37 @@ func TestWaitForQuotaShowsHoldersATimeAndHelpfulChanges(t *testing.T) {
 		},
 	}
 	for got, want := range map[string]string{
-		startOf(g):           "probably by " + clock(at.Add(time.Minute-1)) + ", unless other jobs go first; sooner if jobs without a declared runtime end",
-		holdersText(g.Quota): "a/sweep (8 CPUs until " + clock(at) + "), another tenant (4 CPUs), 2 more",
-		alternativesText(g.Alternatives): "the job would start now if small; or about " + clock(at) + " if medium " +
+		startOf(g):           "probably by " + output.Clock(at.Add(time.Minute-1)) + ", unless other jobs go first; sooner if jobs without a declared runtime end",
+		holdersText(g.Quota): "a/sweep (8 CPUs until " + output.Clock(at) + "), another tenant (4 CPUs), 2 more",
+		alternativesText(g.Alternatives): "the job would start now if small; or about " + output.Clock(at) + " if medium " +
 			"(if you submit it again, 1 waiting job will go first)",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestALikelyStartIsShownWithItsRange(t *testing.T) {
+	at := time.Now().Add(time.Hour).Truncate(time.Minute)
+	likely := &explainv1.Likely{At: at, Earliest: at.Add(-10 * time.Minute), Latest: at.Add(time.Hour)}
+	span := output.Clock(likely.Earliest) + " to " + output.Clock(likely.Latest)
+	for start, want := range map[*explainv1.Start][]string{
+		{Likely: likely, Supposed: at.Add(time.Hour)}: {"likely " + output.Clock(at), "80 % chance from " + span},
+		{Likely: likely, At: at.Add(time.Hour)}:       {"at the latest", "; likely " + output.Clock(at) + " (" + span + ")"},
+		{Unknown: "a", WhyNoEstimate: "b"}:            {"unknown: b"},
+		{Unknown: "a", WhyNoEstimate: "b", Nodes: 1}:  {"unknown: a, and b"},
+	} {
+		for _, part := range want {
+			if got := startOf(&explainv1.Gang{Start: start}); !strings.Contains(got, part) {
+				t.Errorf("got %q, want it to contain %q", got, part)
+			}
+		}
+	}
+	shown := &explainv1.Start{Likely: likely}
+	for shift, want := range map[time.Duration]bool{-11 * time.Minute: false, 30 * time.Minute: true, 2 * time.Hour: false} {
+		if got := stillHolds(shown, &explainv1.Start{Likely: &explainv1.Likely{At: at.Add(shift)}}); got != want {
+			t.Errorf("after a shift of %s, the start is repeated: %t", shift, !got)
 		}
 	}
 }

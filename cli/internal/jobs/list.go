@@ -24,7 +24,8 @@ func NewListCommand(c *apiclient.Caller) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "jobs", Short: "List jobs of all kinds", Args: cobra.NoArgs,
 		Long: `List jobs and schedules of all kinds, with the progress of each job or the reason why it is waiting or
-has failed. An application that spark-submit started is named after its driver pod. Notebooks, services
+has failed. A waiting job also shows its likely start, and the range that holds 80 % of the starts.
+An application that spark-submit started is named after its driver pod. Notebooks, services
 and VMs have their own commands. For PodGroups and single pods, use "muster explain NAME".`,
 		Example: "  muster jobs\n  muster jobs -A -o wide\n  muster jobs --watch\n  muster jobs --schedule etl",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -59,7 +60,7 @@ const wide = "wide"
 // showJobs prints the jobs, oldest first.
 func showJobs(ctx context.Context, c *apiclient.Cluster, out io.Writer, format string) error {
 	if format == "" || format == wide {
-		l, err := jobTable(ctx, c)
+		l, err := jobTable(ctx, c, true)
 		if err != nil {
 			return err
 		}

@@ -3,11 +3,14 @@ package jobs
 import (
 	"context"
 	"fmt"
+	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
@@ -17,8 +20,8 @@ import (
 // listHeaderLines is the number of lines above the first job on a terminal.
 const listHeaderLines = 3
 
-// jobTable returns the table of all jobs.
-func jobTable(ctx context.Context, c *apiclient.Cluster) (*output.Table, error) {
+// jobTable returns the table of all jobs, with or without the likely starts of waiting jobs.
+func jobTable(ctx context.Context, c *apiclient.Cluster, withStarts bool) (*output.Table, error) {
 	jobs, err := jobsByAge(ctx, c)
 	if err != nil {
 		return nil, err
@@ -28,18 +31,23 @@ func jobTable(ctx context.Context, c *apiclient.Cluster) (*output.Table, error) 
 		return nil, err
 	}
 	around, statuses := workload.SurroundingsOf(ctx, c, c.Namespace), make([]jobview.Status, len(jobs))
+	own := make([][]corev1.Pod, len(jobs))
 	for i := range jobs {
-		var own []corev1.Pod
 		for _, g := range jobs[i].PodGroups() {
-			own = append(own, pods[g]...)
+			own[i] = append(own[i], pods[g]...)
 		}
-		statuses[i] = jobs[i].Status(around.Observed(&jobs[i], own))
+		statuses[i] = jobs[i].Status(around.Observed(&jobs[i], own[i]))
 	}
+	starts := sync.OnceValue(func() likelyStarts { return readStarts(ctx, c) })
 	l := &output.Table{
 		Summary: jobSummary(c, statuses), Headings: []string{"JOB", "QUEUE", "STATE", "PODS", output.AgeHeading, "PROGRESS OR REASON"},
 	}
 	for i := range jobs {
-		l.Rows = append(l.Rows, jobRow(&jobs[i], &statuses[i]))
+		var start *explainv1.Likely
+		if withStarts && statuses[i].State == jobview.Queued {
+			start = starts().of(&jobs[i], own[i])
+		}
+		l.Rows = append(l.Rows, jobRow(&jobs[i], &statuses[i], start))
 	}
 	if c.Namespace == "" {
 		l.AddNamespaces(func(row int) string { return jobs[row].Object.GetNamespace() })
@@ -101,13 +109,16 @@ func jobSummary(c *apiclient.Cluster, jobs []jobview.Status) string {
 	return fmt.Sprintf("%d of %s %s running%s.", run, output.Count(len(jobs), "job"), verb, others)
 }
 
-// jobRow returns the row of a job.
-func jobRow(j *workload.Job, s *jobview.Status) output.Row {
+// jobRow returns the row of a job. start can be nil.
+func jobRow(j *workload.Job, s *jobview.Status, start *explainv1.Likely) output.Row {
 	run := workload.PodCount(j, s)
 	if j.Ended || j.Kind.IsSchedule() {
 		run = "-"
 	}
 	text, color := j.Headline(s)
+	if start != nil {
+		text = strings.TrimSuffix(text, ".") + "; likely start " + output.LikelyStart(start)
+	}
 	return output.Row{
 		Cells: []string{j.Name(), s.Queue, string(s.State), run, duration.HumanDuration(j.Age()), output.OrDash(text)}, Tone: color,
 	}

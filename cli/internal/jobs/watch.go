@@ -48,7 +48,7 @@ func watchJobs(ctx context.Context, c *apiclient.Cluster, out io.Writer, format 
 // showUntilResync prints the jobs after each change, until the next resync is due or the context ends.
 func showUntilResync(ctx context.Context, c *apiclient.Cluster, shown *output.Screen, changed <-chan struct{}) error {
 	for resync := time.After(resyncInterval); ; {
-		l, err := jobTable(ctx, c)
+		l, err := jobTable(ctx, c, shown.IsInteractive()) // Otherwise each new estimate would repeat a row.
 		if err != nil {
 			return err
 		}

@@ -55,7 +55,7 @@ func reportWaits(
 	ctx context.Context, c *apiclient.Caller, conn *apiclient.Cluster, o *unstructured.Unstructured, notes io.Writer, untilStart bool,
 ) error {
 	var shown jobview.Finding
-	var start string
+	var start explain.StartFollower
 	return pollJob(ctx, conn, o, func(j *workload.Job, pods []corev1.Pod) (bool, error) {
 		if untilStart && slices.ContainsFunc(pods, func(p corev1.Pod) bool { return session.IsRunning(&p) }) {
 			return true, nil
@@ -76,8 +76,7 @@ func reportWaits(
 		if s.State != jobview.Queued {
 			return false, nil
 		}
-		if text, at := explain.ExpectedStart(ctx, c, j); text != "" && at != start {
-			start = at
+		if text := start.Next(ctx, c, j); text != "" {
 			fmt.Fprintln(notes, "Expected start:", output.Sanitize(text))
 		}
 		return false, nil

@@ -8,5 +8,5 @@ export function describeWait({ start, place, queue, quota }: Gang, now: Date): {
   if (time) return { ...describeStart(time, now), ...(time.basis === 'reserved' && start?.moved && { detail: `delayed: ${start.moved}` }) }
   if (!place) return undefined
   const unknownHolders = quota?.holders?.some(({ ends }) => !ends)
-  return { at: ordinal(place), caption: `in queue ${queue}`, detail: unknownHolders ? 'jobs that use the quota declare no runtime' : (start?.unknown ?? '') }
+  return { at: ordinal(place), caption: `in queue ${queue}`, detail: unknownHolders ? 'jobs that use the quota declare no runtime' : (start?.whyNoEstimate ?? start?.unknown ?? '') }
 }

@@ -4,44 +4,57 @@ import { formatDuration, formatTime } from '../format/time'
 
 type Start = NonNullable<Gang['start']>
 
-// StartTime is a start time and how certain it is: reserved by the scheduler, estimated, or estimated from only the
-// runtimes that are known.
+// StartTime is a start time and how certain it is: reserved by the scheduler, likely within a range, estimated, or estimated
+// from only the runtimes that are known.
 export interface StartTime {
   at: Date
-  basis: 'reserved' | 'estimated' | 'partial'
+  basis: 'reserved' | 'likely' | 'estimated' | 'partial'
+  // range holds about 80 % of the starts.
+  range?: [Date, Date]
 }
 
 export function startTimeOf(start: Start | undefined): StartTime | undefined {
+  const likely = start?.likely
+  if (likely && !start.at) return { at: new Date(likely.at), basis: 'likely', range: [new Date(likely.earliest), new Date(likely.latest)] }
   // A job has both an estimate and a reserved time only if it can start sooner in another flavor.
   if (start?.supposed) return { at: new Date(start.supposed), basis: 'estimated' }
   if (start?.by) return { at: new Date(start.by), basis: 'partial' }
   return start?.at ? { at: new Date(start.at), basis: 'reserved' } : undefined
 }
 
+function isBound(basis: StartTime['basis']): boolean {
+  return basis === 'reserved' || basis === 'partial'
+}
+
+function roundUp(at: Date): Date {
+  return new Date(Math.ceil(at.getTime() / 60_000) * 60_000)
+}
+
 // formatStart rounds upper bounds up.
 function formatStart({ at, basis }: StartTime, now: Date): string {
-  return formatTime(basis !== 'estimated' ? new Date(Math.ceil(at.getTime() / 60_000) * 60_000) : at, now)
+  return formatTime(isBound(basis) ? roundUp(at) : at, now)
 }
 
 // shortTime returns a start time for a table or a chart, such as "by 14:30".
 export function shortTime({ at, basis }: StartTime, now: Date): string {
-  return `${basis === 'estimated' ? 'about' : 'by'} ${formatStart({ at, basis }, now)}`
+  return `${isBound(basis) ? 'by' : 'about'} ${formatStart({ at, basis }, now)}`
 }
 
 const conditions = {
   reserved: '',
+  likely: '',
   estimated: 'if other jobs start and end on time',
   partial: 'unless other jobs go first; sooner if jobs without a declared runtime end',
 }
 
 // describeStart returns the large time beside a headline, with its caption and its condition.
-export function describeStart({ at, basis }: StartTime, now: Date) {
+export function describeStart({ at, basis, range }: StartTime, now: Date) {
   const left = at.getTime() - now.getTime()
-  const caption = basis === 'reserved' ? 'start at the latest' : 'estimated start'
+  const caption = basis === 'reserved' ? 'start at the latest' : range ? 'likely start' : 'estimated start'
   return {
     at: `${basis === 'partial' ? 'by ' : ''}${formatStart({ at, basis }, now)}`,
     caption: left > 0 ? `${caption}, in ${formatDuration(left)}` : caption,
-    detail: conditions[basis],
+    detail: range ? `80 % chance from ${formatTime(range[0], now)} to ${formatTime(roundUp(range[1]), now)}` : conditions[basis],
   }
 }
 
@@ -58,6 +71,6 @@ export function summarizeForecast(f: Forecast, now: Date) {
   if (f.start === 'never') return { ...reason, time: { at: 'never', caption: 'unless the request or the cluster changes', detail: '' }, mark: 'error' }
   const start = startTimeOf(f.estimate)
   if (start) return { ...reason, time: describeStart(start, now), mark: 'wants' }
-  const time = f.place ? { at: ordinal(f.place), caption: `in queue ${queue}`, detail: 'the declared runtimes of other jobs allow no estimate' } : { at: '?', caption: 'start time unknown', detail: '' }
+  const time = f.place ? { at: ordinal(f.place), caption: `in queue ${queue}`, detail: f.whyNoEstimate ?? 'the runtimes of other jobs allow no estimate' } : { at: '?', caption: 'start time unknown', detail: '' }
   return { ...reason, time, mark: 'wants' }
 }

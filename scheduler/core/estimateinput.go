@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 	"unique"
@@ -15,8 +16,8 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-// Snapshot returns the input for estimating starts, or nil if no gang waits for its turn.
-func Snapshot(m *Machine, now time.Time) *estimate.Snapshot {
+// EstimateInput returns the input for estimating starts, or nil if no gang waits for its turn.
+func EstimateInput(m *Machine, now time.Time) *estimate.Snapshot {
 	waiters := firstWaiters(m, estimate.MaxWaiters)
 	if len(waiters) == 0 {
 		return nil
@@ -24,9 +25,9 @@ func Snapshot(m *Machine, now time.Time) *estimate.Snapshot {
 	return snapshotOf(m, waiters, now)
 }
 
-// SnapshotWith is like Snapshot, for the start of a gang that WhatIf has found to wait. It returns nil if the gang would not be
+// EstimateInputWith is like EstimateInput, for the start of a gang that WhatIf has found to wait. It returns nil if the gang would not be
 // among the first waiting gangs.
-func SnapshotWith(m *Machine, decl gang.Gang, priority int64, now time.Time) *estimate.Snapshot {
+func EstimateInputWith(m *Machine, decl gang.Gang, priority int64, now time.Time) *estimate.Snapshot {
 	defer m.pools.keepSelectors()()
 	g := supposedGroup(m, decl, priority)
 	waiters := firstWaiters(m, estimate.MaxWaiters-1)
@@ -41,9 +42,9 @@ func SnapshotWith(m *Machine, decl gang.Gang, priority int64, now time.Time) *es
 	return s
 }
 
-// SnapshotVersion changes when a Snapshot would change for another reason than the time.
-func SnapshotVersion(m *Machine) [3]uint64 {
-	return [3]uint64{m.queues.Changes(), m.book.Changes().Freed, m.holds.Version()}
+// EstimateInputVersion changes when the result of EstimateInput would change for another reason than the time.
+func EstimateInputVersion(m *Machine) [3]uint64 {
+	return [3]uint64{m.queues.Changes(), m.book.Changes().Freed, m.history.Count()}
 }
 
 // AwaitsTurn reports whether a waiting gang with the given verdict starts by itself when other gangs or windows end.
@@ -130,7 +131,13 @@ func snapshotWaiter(m *Machine, g *group) estimate.Waiter {
 		c := m.claimOf(g, n, &r)
 		isKnown := func(o estimate.Option) bool { return slices.EqualFunc(o.Request.Wants, r.Wants, samePool) }
 		if !slices.ContainsFunc(w.Options, isKnown) {
-			w.Options = append(w.Options, estimate.Option{Request: r.Detached(), Demand: c.Demand, Class: c.Class})
+			o := estimate.Option{Request: r.Detached(), Demand: c.Demand, Class: c.Class}
+			key := fmt.Appendln(nil, r.keys, r.MinFree, o.Request.Near, o.Request.NearByRole)
+			for i := range r.Wants {
+				key = fmt.Appendln(key, r.Wants[i].Count, r.Wants[i].Shape.Pool)
+			}
+			o.Pods = unique.Make(string(key))
+			w.Options = append(w.Options, o)
 		}
 	}
 	if addOption(); g.usesPools() {

@@ -1,0 +1,134 @@
+package core_test
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/core/coretest"
+	"muster.sh/muster/scheduler/estimate"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/gang/gangtest"
+	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
+)
+
+func estimates(w *coretest.World) map[gang.ID]estimate.Estimate {
+	s := core.EstimateInput(w.Machine, w.Now)
+	if s == nil {
+		return nil
+	}
+	return new(estimate.Calibration).Apply(estimate.Simulate(s))
+}
+
+// The scheduler itself is the oracle: with exact runtimes and no arrivals, nothing is left to chance.
+func TestEstimatesMatchTheStartsIfRuntimesAreExact(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newSteady(t.Fatalf)
+		nodes := rapid.IntRange(1, 4).Draw(t, "nodes")
+		s.nodes(nodes, 1, 0)
+		spec := queue.Spec{Name: "a", Weight: 1, Backfill: rapid.Bool().Draw(t, "backfill")}
+		spec.MaxRunning = rapid.Int64Range(0, 1).Draw(t, "maxRunning")
+		s.SetQueue(spec)
+		var jobs []*workload
+		for i := range rapid.IntRange(2, 14).Draw(t, "jobs") {
+			pods := rapid.IntRange(1, nodes).Draw(t, "pods")
+			runtime := time.Hour << rapid.IntRange(0, 2).Draw(t, "hours")
+			jobs = append(jobs, s.submit(workload{name: fmt.Sprint("j", i), queue: "a", minimum: pods, replicas: pods, shape: one, runtime: runtime}))
+		}
+		s.run(time.Minute)
+		expected, now := estimates(s.World), s.Now
+		s.run(60 * time.Hour)
+		matches := 0
+		for _, j := range jobs {
+			e, isEstimated := expected[j.id()]
+			if isEstimated != j.started.After(now) || e.Missing != "" {
+				t.Fatalf("%s starts after %s, and has the estimate %+v", j.name, j.started.Sub(now), e)
+			}
+			if !isEstimated || e.At.Sub(j.started).Abs() < 5*time.Minute {
+				matches++
+			}
+		}
+		// Gangs that end in the same minute can end in either order, which can change the backfill. A strict order has no such choice.
+		if isStrict := !spec.Backfill || nodes == 1; isStrict && matches < len(jobs) {
+			t.Fatalf("%d of %d estimates match: %v", matches, len(jobs), expected)
+		}
+	})
+}
+
+func TestTheFirstThousandGangsGetAnEstimateFromLearnedRuntimes(t *testing.T) {
+	w := coretest.Cluster(2, 4)
+	began := w.Now
+	var ids []gang.ID
+	for i := range estimate.MaxWaiters + 12 {
+		ids = append(ids, submitTimed(w, fmt.Sprint("g", i), "", 1, 4, 0))
+	}
+	for i := range booking.MinBasis {
+		if e := estimates(w)[ids[2]]; e.Missing != estimate.NoRuntimes {
+			t.Fatalf("after %d runs the estimate is %+v", i, e)
+		}
+		w.Send(core.PastRun{Took: time.Hour})
+	}
+	all := estimates(w)
+	for i, id := range ids[2:] {
+		e, isEstimated := all[id]
+		if isEstimated != (i < estimate.MaxWaiters) {
+			t.Fatalf("gang %d in line has the estimate %+v", i+1, e)
+		}
+		// Two gangs start in each hour.
+		if start := began.Add(time.Duration(i/2+1) * time.Hour); isEstimated && e.Outcome(start) != estimate.Within {
+			t.Fatalf("gang %d in line has the estimate %+v, and starts at %s", i+1, e, start)
+		}
+	}
+}
+
+func TestAnEstimateWaitsForTheEndOfAWindow(t *testing.T) {
+	w := coretest.Cluster(2, 4)
+	end := w.Now.Add(3 * time.Hour)
+	w.SetWindows(window.Window{Name: "repair", State: window.Active, Start: w.Now, End: end})
+	first, second := submitTimed(w, "first", "", 2, 4, time.Hour), submitTimed(w, "second", "", 1, 4, time.Hour)
+	all := estimates(w)
+	if all[first].At.Sub(end).Abs() > time.Minute || all[second].At.Sub(end.Add(time.Hour)).Abs() > time.Minute {
+		t.Errorf("the estimates are %+v for a window until %s", all, end)
+	}
+}
+
+func TestAHypotheticalGangIsEstimatedLikeARealOne(t *testing.T) {
+	w := coretest.Cluster(2, 4)
+	for i := range 20 {
+		submitTimed(w, fmt.Sprint("g", i), "", 2, 4, time.Hour)
+	}
+	decl := supposed(w, "", 2, 4)
+	decl.Runtime = time.Hour
+	got := new(estimate.Calibration).Apply(estimate.Simulate(core.EstimateInputWith(w.Machine, decl, 0, w.Now)))[decl.ID]
+	id := submitTimed(w, "real", "", 2, 4, time.Hour)
+	if want := estimates(w)[id]; want.At.IsZero() || got.At.Sub(want.At).Abs() > time.Minute {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// With the race detector, this also shows that a snapshot shares nothing with the Machine.
+func TestASnapshotIsIndependentOfLaterSteps(t *testing.T) {
+	w := coretest.Cluster(3, 4)
+	w.SetQueue(queue.Spec{Name: "a", Weight: 1, Backfill: true, Capability: coresOf(8), UsageHalfLife: time.Hour})
+	w.SetQueue(queue.Spec{Name: "b", Weight: 1, Backfill: true, Guarantee: gangtest.Shape(1, 1).Request})
+	submit := func(from int) {
+		for i := from; i < from+20; i++ {
+			w.Send(core.PastRun{Took: time.Duration(i) * time.Minute})
+			submitTimed(w, fmt.Sprint("g", i), []string{"a", "b"}[i%2], i%2+1, int64(i%3+1), time.Duration(i%3)*time.Hour)
+		}
+	}
+	submit(1)
+	s := core.EstimateInput(w.Machine, w.Now)
+	want, got := estimate.Simulate(s), make(chan *estimate.Simulation)
+	go func() { got <- estimate.Simulate(s) }()
+	submit(100)
+	if !reflect.DeepEqual(<-got, want) {
+		t.Error("two simulations of one snapshot differ")
+	}
+}

@@ -1,0 +1,219 @@
+package explain
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	v1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/estimate"
+	"muster.sh/muster/scheduler/gang"
+)
+
+const (
+	// estimatesShare is the inverse of the share of the time that simulations may take, for readers and again for what-if queries.
+	estimatesShare = 40
+	// estimatesLife is the age at which a simulation is repeated although only the time has changed.
+	estimatesLife = 30 * time.Second
+	// scoringInterval is the interval between simulations without readers, whose estimates serve only the calibration.
+	scoringInterval = time.Minute
+)
+
+// Estimates caches one simulation of the starts of the waiting gangs for all readers. Simulations run outside the decision loop.
+type Estimates struct {
+	Querier
+	Now func() time.Time
+	// Patience is how long a reader waits for a new simulation before it gets the previous one. Zero means no limit.
+	Patience time.Duration
+	// Failed receives a panic of a simulation, which must not stop the scheduler.
+	Failed func(error)
+
+	mu          sync.Mutex
+	calibration estimate.Calibration
+	latest      *Starts
+	// renewed is closed when the running simulation ends. It is nil if none runs.
+	renewed   chan struct{}
+	allowance allowance
+
+	// supposing serializes the simulations of what-if queries, and guards their allowance.
+	supposing     sync.Mutex
+	whatIfAllowed allowance
+}
+
+// Starts is the result of one simulation. It is never modified.
+type Starts struct {
+	of      map[gang.ID]estimate.Estimate
+	at      time.Time
+	version [3]uint64
+}
+
+// Run renews the estimates periodically until the context ends.
+func (e *Estimates) Run(ctx context.Context) {
+	ticker := time.NewTicker(scoringInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			e.Current(ctx)
+		}
+	}
+}
+
+// Current returns the latest estimates, or nil. It renews them first if the cluster has changed and simulations have time left.
+func (e *Estimates) Current(ctx context.Context) *Starts {
+	if e == nil {
+		return nil
+	}
+	e.mu.Lock()
+	if e.renewed == nil {
+		e.renewed = make(chan struct{})
+		go e.renew(context.WithoutCancel(ctx), e.latest)
+	}
+	renewed := e.renewed
+	e.mu.Unlock()
+	if e.Patience > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, e.Patience)
+		defer cancel()
+	}
+	select {
+	case <-renewed:
+	case <-ctx.Done():
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.latest
+}
+
+// renew runs in at most one goroutine at a time.
+func (e *Estimates) renew(ctx context.Context, old *Starts) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	defer func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		close(e.renewed)
+		e.renewed = nil
+	}()
+	if !e.allowance.refill(e.Now(), estimatesShare) {
+		return
+	}
+	next, isCurrent := &Starts{at: e.Now()}, false
+	simulation, err := e.simulate(ctx, &e.allowance, func(m *core.Machine) *estimate.Snapshot {
+		next.version = core.EstimateInputVersion(m)
+		if isCurrent = old != nil && old.version == next.version && next.at.Sub(old.at) < estimatesLife; isCurrent {
+			return nil
+		}
+		return core.EstimateInput(m, next.at)
+	})
+	if err != nil || isCurrent {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.latest, next.of = next, e.calibration.Apply(simulation)
+	e.calibration.Retain(simulation)
+	e.calibration.Remember(simulation, next.of)
+}
+
+// simulate takes a snapshot in the decision loop, simulates it, and charges both to an allowance. A nil snapshot has no gangs.
+func (e *Estimates) simulate(ctx context.Context, a *allowance, take func(*core.Machine) *estimate.Snapshot) (
+	result *estimate.Simulation, err error,
+) {
+	var snapshot *estimate.Snapshot
+	var began time.Time
+	if err := e.Query(ctx, func(m *core.Machine) { began = e.Now(); snapshot = take(m) }); err != nil {
+		return nil, err
+	}
+	defer func() {
+		a.left -= e.Now().Sub(began)
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("simulate starts: %v\n%s", cause, debug.Stack())
+			e.Failed(err)
+		}
+	}()
+	if snapshot == nil {
+		return &estimate.Simulation{}, nil
+	}
+	return estimate.Simulate(snapshot), nil
+}
+
+// Score records the start of a gang, and returns the gang's first estimate if it had one.
+func (e *Estimates) Score(id gang.ID, start time.Time) (estimate.Estimate, bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.calibration.Score(id, start)
+}
+
+// suppose adds the estimate of a hypothetical gang to a prediction, if simulations have time left.
+func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p *v1.Prediction) {
+	if e == nil || !e.supposing.TryLock() {
+		return
+	}
+	defer e.supposing.Unlock()
+	if !e.whatIfAllowed.refill(e.Now(), estimatesShare) {
+		return
+	}
+	simulation, err := e.simulate(ctx, &e.whatIfAllowed, func(m *core.Machine) *estimate.Snapshot {
+		return core.EstimateInputWith(m, *g, priority, e.Now())
+	})
+	if err != nil {
+		return
+	}
+	e.mu.Lock()
+	found, isSimulated := e.calibration.Apply(simulation)[g.ID]
+	e.mu.Unlock()
+	switch {
+	case !isSimulated:
+		p.WhyNoEstimate = whyMissing[estimate.TooFarBack]
+	case found.Missing == "" && p.Estimate == nil:
+		p.Estimate, p.WhyNoEstimate = &v1.Start{Likely: likelyOf(found, e.Now(), time.Time{})}, ""
+	case found.Missing == "":
+		p.Estimate.Likely = likelyOf(found, e.Now(), time.Time{})
+	case p.Estimate == nil && whyMissing[found.Missing] != "":
+		p.WhyNoEstimate = whyMissing[found.Missing]
+	}
+}
+
+// whyMissing omits estimate.NoEnd, for which the scheduler knows the exact cause.
+var whyMissing = map[estimate.Missing]string{
+	estimate.NoRuntimes: fmt.Sprintf("Muster predicts the runtimes that jobs do not declare only after %d jobs have ended", booking.MinBasis),
+	estimate.TooFarBack: fmt.Sprintf("Muster estimates the starts of at most the first %d waiting jobs", estimate.MaxWaiters),
+}
+
+// addTo adds the estimate of a waiting gang to its start.
+func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
+	if s == nil || start == nil || !core.AwaitsTurn(r.Verdict.Code) {
+		return
+	}
+	switch found, isSimulated := s.of[r.Gang]; {
+	case found.Missing != "":
+		start.WhyNoEstimate = whyMissing[found.Missing]
+	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.
+		start.Likely = likelyOf(found, now, start.At)
+	case !isSimulated && len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at):
+		start.WhyNoEstimate = whyMissing[estimate.TooFarBack]
+	case r.Since.After(s.at) || r.Created.After(s.at):
+		start.WhyNoEstimate = "Muster has not estimated it yet; ask again in a moment"
+	}
+}
+
+// likelyOf limits an estimate to the time from now to a promised start, which can be zero.
+func likelyOf(e estimate.Estimate, now, promised time.Time) *v1.Likely {
+	limit := func(at time.Time) time.Time {
+		if !promised.IsZero() && at.After(promised) {
+			at = promised
+		}
+		if at.Before(now) {
+			at = now
+		}
+		return at.Truncate(time.Second)
+	}
+	return &v1.Likely{At: limit(e.At), Earliest: limit(e.Earliest), Latest: limit(e.Latest)}
+}

@@ -1,0 +1,83 @@
+package explain_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	v1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/core/coretest"
+	"muster.sh/muster/scheduler/explain"
+)
+
+func withEstimates(t *testing.T, w *coretest.World) *explain.API {
+	a := caller(w, "")
+	a.Estimates = &explain.Estimates{Querier: a.Querier, Now: a.Now, Failed: func(err error) { t.Error(err) }}
+	return a
+}
+
+func listed(t *testing.T, a *explain.API) []v1.Gang {
+	t.Helper()
+	list, err := a.Gangs(httptest.NewRequest(http.MethodGet, "/v1/gangs", nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list.Items
+}
+
+func TestListsHaveLikelyStartsOrNameWhatIsMissing(t *testing.T) {
+	w := coretest.Cluster(1, 2)
+	for i := range 12 {
+		declare(w, "blue", fmt.Sprintf("g%02d", i), "", 2)
+	}
+	a := withEstimates(t, w)
+	for _, g := range listed(t, a)[1:] {
+		if g.Start.Likely != nil || !strings.Contains(g.Start.WhyNoEstimate, "after 5 jobs have ended") {
+			t.Fatalf("without runtimes, the start of %s is %+v", g.Name, g.Start)
+		}
+	}
+	for i := range 5 {
+		w.Send(core.PastRun{Took: time.Duration(50+5*i) * time.Minute})
+	}
+	last := w.Now
+	for _, g := range listed(t, a)[1:] {
+		l := g.Start.Likely
+		if l == nil || !l.At.After(last) || !l.Earliest.Before(l.At) || !l.Latest.After(l.At) || g.Start.WhyNoEstimate != "" {
+			t.Fatalf("the start of %s is %+v with %+v, after a start at %s", g.Name, g.Start, l, last)
+		}
+		last = l.At
+	}
+}
+
+func TestReadersShareASimulationUntilTheClusterChanges(t *testing.T) {
+	w := tenants()
+	e, ctx := withEstimates(t, w).Estimates, context.Background()
+	first := e.Current(ctx)
+	if w.Pass(time.Second); e.Current(ctx) != first {
+		t.Error("an unchanged cluster is simulated again")
+	}
+	if declare(w, "red", "sixth", "", 1); e.Current(ctx) == first {
+		t.Error("a new gang is not simulated")
+	}
+}
+
+// Each reading of the clock takes a second, so simulations seem slow.
+func TestSimulationsKeepToTheirShareOfTheTime(t *testing.T) {
+	w := tenants()
+	e := withEstimates(t, w).Estimates
+	began, clock := w.Now, w.Now
+	e.Now = func() time.Time { clock = clock.Add(time.Second); return clock }
+	simulations := map[*explain.Starts]bool{}
+	for i := range 400 {
+		declare(w, "red", fmt.Sprint("g", i), "", 1)
+		simulations[e.Current(context.Background())] = true
+	}
+	if share := float64(len(simulations)) / clock.Sub(began).Seconds(); len(simulations) < 5 || share > .05 {
+		t.Errorf("%d simulations of a second each ran in %s", len(simulations), clock.Sub(began))
+	}
+}
