@@ -2615,6 +2615,7 @@ export interface components {
             idle?: components["schemas"]["IdleGPUPolicy"];
             /** Format: int64 */
             whole: number;
+            wouldStartAtOnce?: boolean;
             wouldSuffice?: boolean;
         };
         IdleGPUPolicy: {
@@ -2947,6 +2948,14 @@ export interface components {
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
+        };
+        LikelyStart: {
+            /** Format: date-time */
+            at: string;
+            /** Format: date-time */
+            earliest: string;
+            /** Format: date-time */
+            latest: string;
         };
         LivyAppInfo: {
             driverLogUrl: string | null;
@@ -4416,7 +4425,7 @@ export interface components {
             slow?: components["schemas"]["SlowSparkTask"];
         };
         StartForecast: {
-            /** @description The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate. */
+            /** @description The estimated start of a job that would wait, in likely, supposed or by. Omitted if the runtimes of other jobs allow no estimate. */
             estimate?: components["schemas"]["StartPlan"];
             /** @description The pods that would be preempted so that the job can start, in words. */
             evicted?: string;
@@ -4447,12 +4456,15 @@ export interface components {
             verdict?: components["schemas"]["Verdict"];
             /** @description Probable mistakes in a job that would start. */
             warnings?: string[] | null;
+            /** @description What is missing for an estimate, if that is known. */
+            whyNoEstimate?: string;
         };
         StartPlan: {
             /** Format: date-time */
             at?: string;
             /** Format: date-time */
             by?: string;
+            likely?: components["schemas"]["LikelyStart"];
             members?: components["schemas"]["PlannedMember"][] | null;
             moved?: string;
             /** Format: int64 */
@@ -4462,6 +4474,7 @@ export interface components {
             /** Format: date-time */
             supposed?: string;
             unknown?: string;
+            whyNoEstimate?: string;
         };
         StartPlanStep: {
             /** Format: date-time */
@@ -4723,6 +4736,7 @@ export interface components {
             nodes: number;
             /** Format: int64 */
             occupied: number;
+            podsWithoutQueue?: string[] | null;
             queues?: string[] | null;
             schedule?: string;
             /** Format: date-time */
