@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -117,6 +118,9 @@ func (o *options) run(c *cobra.Command) error {
 	if !o.evicts {
 		notes = append(notes, "Reclaim, which Muster enables by default. To simulate it, add --reclaim")
 		scheduler.Reclaim = preemption.Limits{}
+	}
+	if os.Getenv("GOGC") == "" { // A replay has a small heap and much garbage.
+		defer debug.SetGCPercent(debug.SetGCPercent(300))
 	}
 	var all []*series
 	if h.HasWaits {
