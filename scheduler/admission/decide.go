@@ -133,7 +133,7 @@ func (t *Table) Decide(j *Job) Decision {
 		return Decision{Obstacle: HeldShare}
 	}
 	outlasted := t.holds.withNodes().Where(func(h *Hold) bool {
-		return h.Found && h.Gang != j.Gang && (j.mayRisk(h) || !t.EndsBefore(j, h))
+		return h.Found && h.Gang != j.Gang && !t.DefersTo(h, j) && (j.mayRisk(h) || !t.EndsBefore(j, h))
 	})
 	binding := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
 		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers))

@@ -51,6 +51,8 @@ type Hold struct {
 	// Drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
 	// start time, backfill keeps the nodes in use.
 	Drains bool
+	// DrainsFrom is set while a costly drain is deferred.
+	DrainsFrom time.Time
 	// Pods is the request of a gang that waits for a limit, and onNodes is its booking. The quota has a forecast of its own,
 	// because other queues may keep taking the nodes, and must not thereby postpone the quota forever.
 	Pods    planner.Request

@@ -25,9 +25,13 @@ func (t *Table) state() state {
 // Renew recomputes the forecast of a hold. If the start moves later, why is recorded as the cause.
 func (t *Table) Renew(h *Hold, why string) {
 	earlier, before := t.Against(&h.Rank), h.Booking
+	if !h.DrainsFrom.IsZero() { // The gang is not committed to its nodes yet.
+		h.Forecast = booking.NewForecast(t.cluster.Now())
+	}
 	binding := t.forecast(h, earlier, why)
+	t.reviewDrain(h)
 	h.Promised = h.Promised && h.Known && !h.At.After(before.At)
-	h.Drains, h.disturbed, h.extended = h.Drains || !h.Known && len(h.On) > 1 && len(h.After) > 1, false, false
+	h.disturbed, h.extended = false, false
 	if h.onNodes = nil; h.Found && len(h.Pods.Wants) > 0 {
 		h.onNodes = &Hold{Claim: h.Claim, Forecast: booking.NewForecast(h.Since), book: h.book, precedes: h.precedes}
 		h.onNodes.Request = h.Pods

@@ -236,7 +236,7 @@ func (m *Machine) bookedNodesFor(g *group, mem *member, s *gang.Shape) (nodes []
 	}
 	j, w := m.jobOf(g, need{}, &request{}), []planner.Want{{Shape: *s, Pods: mem.labeled()}}
 	for _, h := range others {
-		if m.holds.EndsBefore(j, h) {
+		if m.holds.EndsBefore(j, h) || m.holds.DefersTo(h, j) {
 			continue
 		}
 		switch booked := slices.Concat(h.On, admission.Holds{h}.Repelling(s.Repels, w[0].Pods).Nodes()); {

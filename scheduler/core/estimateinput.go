@@ -7,6 +7,7 @@ import (
 	"time"
 	"unique"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/estimate"
@@ -144,7 +145,7 @@ func snapshotWaiter(m *Machine, g *group) estimate.Waiter {
 		g.inEachAssignment(addOption)
 	}
 	if h := m.holds.Booking(g.decl.ID); h != nil {
-		w.Booking, w.Promised = new(h.Forecast), h.Promised
+		w.Booking = &admission.Hold{Forecast: h.Forecast, Promised: h.Promised, Drains: h.Drains, DrainsFrom: h.DrainsFrom}
 		w.Booking.Layout.Wants = planner.Request{Wants: h.Layout.Wants}.Detached().Wants
 	}
 	return w

@@ -8,6 +8,7 @@ import (
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
 )
 
 // maxLine limits the number of consecutive starts that an estimate simulates, and maxAhead the gangs that it examines.
@@ -55,7 +56,15 @@ func describeOutlook(m *Machine, g *group, code gang.Code, start time.Time) []st
 	if !waitsForTurn(code) && code != gang.AtLimit {
 		return nil
 	}
-	return slices.Concat(describeLaterWindows(m, g, start), describeIdlePolicy(m, g))
+	return slices.Concat(describeLaterWindows(m, g, start), describeIdlePolicy(m, g), describeDeferredDrain(m.holds.Of(g.decl.ID)))
+}
+
+func describeDeferredDrain(h *admission.Hold) []string {
+	if h == nil || h.DrainsFrom.IsZero() {
+		return nil
+	}
+	return []string{"It needs the nodes of many jobs that declare no runtime. Draining those nodes leaves them idle for long, so later jobs " +
+		"of its queue can use them until " + window.FormatTime(h.DrainsFrom) + "."}
 }
 
 // estimate simulates the starts of the gangs ahead of g, and then the start of g, whose verdict has the given code. It

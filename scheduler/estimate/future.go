@@ -100,7 +100,7 @@ func (f *future) enqueue(given *Waiter) {
 	}
 	if w.Booking != nil {
 		h := f.holds.Hold(f.claimOf(w, awaited))
-		h.Forecast, h.Promised = *w.Booking, w.Promised
+		h.Forecast, h.Promised, h.Drains, h.DrainsFrom = w.Booking.Forecast, w.Booking.Promised, w.Booking.Drains, w.Booking.DrainsFrom
 	}
 }
 

@@ -56,9 +56,8 @@ type Waiter struct {
 	Evictable bool
 	// Stay has no IsIn.
 	Stay window.Stay
-	// Booking is the forecast of the gang's hold, or nil. Promised is true if its start is guaranteed.
-	Booking  *booking.Forecast
-	Promised bool
+	// Booking holds the forecast of the gang's hold and the rights that follow from it, or is nil.
+	Booking *admission.Hold
 }
 
 // Option is one assignment of a gang to pools.
