@@ -183,7 +183,7 @@ func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p
 
 // whyMissing omits estimate.NoEnd, for which the scheduler knows the exact cause.
 var whyMissing = map[estimate.Missing]string{
-	estimate.NoRuntimes: fmt.Sprintf("Muster predicts the runtimes that jobs do not declare only after %d jobs have ended", booking.MinBasis),
+	estimate.NoRuntimes: fmt.Sprintf("Muster predicts undeclared runtimes only after %d jobs have ended", booking.MinBasis),
 	estimate.TooFarBack: fmt.Sprintf("Muster estimates the starts of at most the first %d waiting jobs", estimate.MaxWaiters),
 }
 

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -117,7 +118,7 @@ func jobRow(j *workload.Job, s *jobview.Status, start *explainv1.Likely) output.
 	}
 	text, color := j.Headline(s)
 	if start != nil {
-		text = strings.TrimSuffix(text, ".") + "; likely start " + output.LikelyStart(start)
+		text = strings.TrimSuffix(cmp.Or(text, "waiting"), ".") + "; likely start " + output.LikelyStart(start)
 	}
 	return output.Row{
 		Cells: []string{j.Name(), s.Queue, string(s.State), run, duration.HumanDuration(j.Age()), output.OrDash(text)}, Tone: color,
