@@ -11,8 +11,9 @@ import (
 // gangs arrive that can use the drained nodes after it.
 
 const (
-	// manyBlockers is the number of gangs from which a drain is costly.
-	manyBlockers = 12
+	// A drain is costly if it waits for manyBlockers gangs, and for blockersPerPod for each pod. Smaller pods can use the capacity of
+	// whichever gangs end first.
+	manyBlockers, blockersPerPod = 12, 2
 	// deferFactor, multiplied by the mean expected runtime of those gangs, is the wait after which the drain begins.
 	deferFactor = 3
 )
@@ -20,7 +21,12 @@ const (
 // reviewDrain decides after a forecast whether the nodes of a hold drain now.
 func (t *Table) reviewDrain(h *Hold) {
 	needsDrain := !h.Known && len(h.On) > 1 && len(h.After) > 1
-	mayDefer := needsDrain && !h.Drains && !h.Repairs && len(h.After) >= manyBlockers && t.cluster.Queues.Backfills(h.Queue)
+	pods := 0
+	for _, s := range h.Layout.Shares {
+		pods += s.Count
+	}
+	isCostly := needsDrain && len(h.After) >= max(manyBlockers, blockersPerPod*pods)
+	mayDefer := isCostly && !h.Drains && !h.Repairs && t.cluster.Queues.Backfills(h.Queue)
 	if h.DrainsFrom = (time.Time{}); mayDefer {
 		if from := h.WaitsSince.Add(deferFactor * t.meanRuntime(h.After)); from.After(t.cluster.Now()) {
 			h.DrainsFrom, h.Until = from, from

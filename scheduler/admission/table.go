@@ -252,3 +252,29 @@ func (t *Table) CanPromise(h *Hold) bool {
 			!earlier.Promised && slices.ContainsFunc(h.On, earlier.suits)
 	})
 }
+
+// Waiters describes the holds of the current table for the caps of the queues. waits reports whether a gang waits to start and
+// is not charged yet, and blocks is queue.Waiters.Blocks.
+func Waiters(table func() *Table, waits, blocks func(gang.ID) bool) queue.Waiters {
+	return queue.Waiters{
+		Holders: func(yield func(queue.Entry) bool) {
+			for _, h := range table().holds {
+				if !yield(h.Entry) {
+					return
+				}
+			}
+		},
+		Version: func() uint64 { return table().version },
+		Booked: func(id gang.ID) (e queue.Entry, start time.Time, ok bool) {
+			h := table().Of(id)
+			if h == nil || !waits(id) {
+				return e, start, false
+			}
+			if h.Found && h.Known {
+				start = h.At
+			}
+			return h.Entry, start, true
+		},
+		Blocks: blocks,
+	}
+}

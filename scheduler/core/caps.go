@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -137,28 +138,12 @@ func predictCaps(m *Machine, g *group, more resource.Vector) *queue.Refusal {
 }
 
 func waitersOf(m *Machine) queue.Waiters {
-	return queue.Waiters{
-		Holders: func(yield func(queue.Entry) bool) {
-			for _, h := range m.holds.All() {
-				if !yield(h.Entry) {
-					return
-				}
-			}
-		},
-		Version: func() uint64 { return m.holds.Version() },
-		Booked: func(id gang.ID) (e queue.Entry, start time.Time, ok bool) {
-			h, g := m.holds.Of(id), m.groups[id]
-			if h == nil || g == nil || g.phase != Waiting || g.preempts != nil {
-				return e, start, false
-			}
-			if h.Found && h.Known {
-				start = h.At
-			}
-			return h.Entry, start, true
-		},
-		Blocks: func(id gang.ID) bool {
-			g := m.groups[id]
-			return g.preempts == nil && !g.isBarred() && !g.isNonBlocking()
-		},
+	waits := func(id gang.ID) bool {
+		g := m.groups[id]
+		return g != nil && g.phase == Waiting && g.preempts == nil
 	}
+	return admission.Waiters(func() *admission.Table { return m.holds }, waits, func(id gang.ID) bool {
+		g := m.groups[id]
+		return g.preempts == nil && !g.isBarred() && !g.isNonBlocking()
+	})
 }

@@ -15,9 +15,10 @@ import (
 func TestACostlyDrainIsDeferredOnce(t *testing.T) {
 	for _, c := range []struct {
 		cores    int64
+		pods     int
 		backfill bool
 		deferred bool
-	}{{8, true, true}, {4, true, false}, {8, false, false}} {
+	}{{8, 2, true, true}, {4, 2, true, false}, {8, 2, false, false}, {8, 16, true, false}} {
 		s := newSteady(t.Fatalf)
 		s.nodes(2, c.cores, 0)
 		s.SetQueue(queue.Spec{Name: "a", Weight: 1, Backfill: c.backfill})
@@ -32,7 +33,7 @@ func TestACostlyDrainIsDeferredOnce(t *testing.T) {
 		}
 		stream(3)
 		submitted, before := s.Now, len(small)
-		large := s.submit(workload{name: "large", queue: "a", minimum: 2, replicas: 2, shape: gangtest.Shape(c.cores, 1), runtime: time.Hour})
+		large := s.submit(workload{name: "large", queue: "a", minimum: c.pods, replicas: c.pods, shape: gangtest.Shape(2*c.cores/int64(c.pods), 1), runtime: time.Hour})
 		s.run(time.Second)
 		explained := strings.Contains(fmt.Sprint(core.DescribeOutlook(s.Machine, large.id(), core.Estimate{})), "can use them until")
 		stream(6)

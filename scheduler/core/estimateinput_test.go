@@ -132,3 +132,22 @@ func TestASnapshotIsIndependentOfLaterSteps(t *testing.T) {
 		t.Error("two simulations of one snapshot differ")
 	}
 }
+
+func TestAnEstimateLeavesAUsersRoomToTheirFirstGang(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.SetQueue(queue.Spec{Name: "a", Weight: 1, Backfill: true, MaxPerUser: coresOf(4)})
+	job := func(name string, pods int) *workload {
+		return s.submit(workload{name: name, queue: "a", user: "ann", minimum: pods, replicas: pods, shape: one, runtime: time.Hour})
+	}
+	job("running", 3)
+	s.run(time.Minute)
+	job("first", 4)
+	s.run(time.Minute)
+	small := job("small", 1)
+	s.run(time.Minute)
+	e := estimates(s.World)[small.id()]
+	if s.run(4 * time.Hour); e.At.Sub(small.started).Abs() > 5*time.Minute {
+		t.Errorf("got the estimate %+v for a start at %s", e, small.started)
+	}
+}

@@ -63,6 +63,9 @@ func newFuture(s *Snapshot, runtimes *booking.Runtimes, sample uint64) *future {
 	f.holds = admission.NewTable(admission.Cluster{
 		Book: f.book, Queues: f.queues, Now: func() time.Time { return f.now }, Outlook: f.outlook, Launched: f.launched,
 	})
+	waits := func(id gang.ID) bool { return f.waiting[id] != nil }
+	blocks := func(id gang.ID) bool { return !f.waiting[id].NotBefore.After(f.now) }
+	f.queues.SetWaiters(admission.Waiters(func() *admission.Table { return f.holds }, waits, blocks))
 	for _, n := range s.Nodes {
 		bare := *n
 		bare.NUMA, bare.Images = nil, nil

@@ -100,11 +100,15 @@ func (p *pass) consider(w *waiter) {
 	}
 	p.considered[w] = true
 	name, awaited := w.rank.Queue, &w.Options[0]
-	if w.NotBefore.After(p.now) || p.queues.CheckCaps(w.rank.Entry, awaited.Demand, time.Time{}) != nil {
+	run, obstacle := p.runOf(w), admission.None
+	var end time.Time
+	if at, isKnown := run.End(); isKnown {
+		end = at
+	}
+	if w.NotBefore.After(p.now) || p.queues.CheckCaps(w.rank.Entry, awaited.Demand, end) != nil {
 		p.holds.Drop(w.rank.Gang)
 		return
 	}
-	run, obstacle := p.runOf(w), admission.None
 	closed, _ := p.calendar.Key(w.stay, p.now)
 	p.work += 2 + len(p.Windows)/10
 	for i := range w.Options {

@@ -31,8 +31,6 @@ func predictionText(p *explainv1.Prediction) string {
 		return "can start after Muster has evicted " + p.Evicted
 	case p.Estimate != nil:
 		return "can start " + estimateText(p.Estimate) + "; " + p.Verdict.Summary
-	case p.Verdict.NeedsAction:
-		return p.Verdict.Summary
 	}
-	return "start time unknown; " + p.Verdict.Summary
+	return p.Verdict.Summary
 }
