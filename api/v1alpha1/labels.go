@@ -208,7 +208,7 @@ const (
 	// Set on: Queue.
 	QueueIdleGPUActionAnnotation = "muster.sh/idle-gpu-action"
 	// QueueMaxNonPreemptibleAnnotation limits the total capacity of non-preemptible gangs in the queue and its
-	// descendants, such as "cpu=10, memory=40Gi". The queue's fair share is also a limit. If neither the queue nor an
+	// descendants, such as "cpu=10, memory=40Gi". The queue's static share is also a limit. If neither the queue nor an
 	// ancestor has this annotation, all gangs are preemptible.
 	//
 	// Set on: Queue.

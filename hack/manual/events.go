@@ -33,8 +33,9 @@ func writeEvents(s *strings.Builder, root string) error {
 		{"LightVMs", "operators/lightvm"},
 		{"Jobs of any kind", "operators/lifecycle"},
 		{"Workloads with a start timeout", "operators/starttimeout"},
+		{"Workloads with idle GPUs", "operators/idlegpus"},
 		{"Nodes on which jobs fail", "operators/quarantine"},
-		{"Nodes with GPUs, and pods that use GPUs", "node"},
+		{"Nodes and their pods (by muster-node)", "node"},
 	} {
 		found, err := events(root, program.dir)
 		if err != nil {

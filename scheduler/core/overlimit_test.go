@@ -229,3 +229,17 @@ func TestTooBigReplacesCapacityAsTheReasonBehindABooking(t *testing.T) {
 	w.Pass(2 * time.Second)
 	wantCode(t, w, big, gang.TooBig)
 }
+
+func TestEachChangeOfTheLimitOnRunningJobsIsRepublishedAtOnce(t *testing.T) {
+	w := coretest.Cluster(2, 4)
+	for i := range 3 {
+		job(w, fmt.Sprint("runs", i), 1, inOther(time.Hour))
+		w.SetQueue(queue.Spec{Name: "other", MaxRunning: 3})
+	}
+	published, _ := publishedVerdicts(w, "podgroup/default/waits")
+	job(w, "waits", 1, inOther(time.Hour))
+	for _, limit := range []int64{2, 3, 2} {
+		w.SetQueue(queue.Spec{Name: "other", MaxRunning: limit})
+		wantLastSummary(t, *published, fmt.Sprintf("at most %d jobs", limit))
+	}
+}

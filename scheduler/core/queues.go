@@ -45,7 +45,9 @@ func (m *Machine) quotasChanged() {
 		if m.charge(id); before != m.queues.ChargedTo(id) {
 			g.extraShown.next = time.Time{} // The published verdict names the former queue.
 		}
-		m.touch(g)
+		if m.touch(g); g.explained == gang.AtLimit { // The published verdict might name a former limit.
+			g.shown.next = time.Time{}
+		}
 		if g.entitled, g.turn.Promised = false, false; g.preempts != nil { // The gang might have quota in another flavor now.
 			g.attempt.invalidate()
 		} else if g.spared.until.After(m.now) {

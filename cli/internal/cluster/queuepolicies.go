@@ -10,6 +10,7 @@ import (
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/resource"
 )
 
 // policiesTable returns a table of the queues that have policies for sharing over time. It can have no rows.
@@ -31,8 +32,12 @@ func policiesTable(queues []branch, u unit) *output.Table {
 			parts = append(parts, "users take turns")
 		}
 		if q.UsageHalfLife != "" {
-			past := strings.Replace(u.format(q.PastUsage), "-", "0", 1)
-			parts = append(parts, fmt.Sprintf("past usage %s %s (half-life %s)", past, u.heading, q.UsageHalfLife))
+			shown := u
+			if _, hasGPUs := q.PastUsage[resource.GPU]; hasGPUs {
+				shown = unitOf(resource.GPU)
+			}
+			past := strings.Replace(shown.format(q.PastUsage), "-", "0", 1)
+			parts = append(parts, fmt.Sprintf("past usage %s %s (half-life %s)", past, shown.heading, q.UsageHalfLife))
 		}
 		if idle := q.IdleGPUs; idle != nil {
 			action := map[bool]string{false: "released", true: "reported"}[idle.OnlyReports]

@@ -29,6 +29,8 @@ type outcome struct {
 	name string
 	// endsBy is the time at which a limit ends the workload, if any.
 	endsBy time.Time
+	// endsInWindow is true if that time is before the end of the window.
+	endsInWindow bool
 	// failure is the reason why the workload fails if it is evicted. mayFail is true if that depends on another project's operator.
 	failure    string
 	mayFail    bool
@@ -48,6 +50,7 @@ func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) ([]ou
 		o.Occupant, o.name = w.Workloads[i], strings.ToLower(w.Workloads[i].Kind)+"/"+w.Workloads[i].Name
 		if pod := pods[client.ObjectKey{Namespace: o.Namespace, Name: cmp.Or(o.Pods...)}]; pod != nil {
 			o.complete(pod, index.jobOf(ctx, pod))
+			o.endsInWindow = !o.endsBy.IsZero() && o.endsBy.Before(cmp.Or(w.End, w.Start.Add(assumedDuration)))
 		}
 		for _, name := range o.Pods {
 			delete(pods, client.ObjectKey{Namespace: o.Namespace, Name: name})
@@ -70,6 +73,9 @@ func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) ([]ou
 	slices.SortStableFunc(all, func(a, b outcome) int { return cmp.Or(order(a, b), b.GoneAt.Compare(a.GoneAt)) })
 	return slices.CompactFunc(all, func(a, b outcome) bool { return order(a, b) == 0 }), index.err
 }
+
+// assumedDuration stands in for the duration of a window without an end.
+const assumedDuration = 24 * time.Hour
 
 // fateOutside is the fate of a pod that belongs to no queue.
 const fateOutside = "Outside"
@@ -103,7 +109,10 @@ func (o *outcome) canEndByLimit() bool {
 	return o.Fate != explainv1.FateEnds && o.Fate != fateOutside && !o.endsBy.IsZero()
 }
 
-func (o *outcome) fails() bool { return o.Fate == explainv1.FateEvicted && o.failure != "" }
+func (o *outcome) fails() bool {
+	isAtRisk := o.failure != "" || o.endsInWindow
+	return o.Fate == explainv1.FateEvicted && isAtRisk
+}
 
 var ranks = []string{explainv1.FateStays, fateOutside, explainv1.FateEvicted, explainv1.FateShrinks, explainv1.FateEnds}
 
@@ -124,6 +133,8 @@ func (o *outcome) String() string {
 		return "stays, because it has no queue: stop or move it"
 	case o.Fate == fateOutside:
 		return "stays, because it has no queue: use kubectl drain"
+	case o.fails() && o.failure == "":
+		return "is evicted at " + at + ", and fails unless it can finish on other nodes by its time limit at " + formatTime(o.endsBy)
 	case o.fails():
 		return "is evicted at " + at + ", and fails: " + o.failure
 	case o.Fate == explainv1.FateEvicted && o.mayFail:

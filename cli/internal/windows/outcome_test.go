@@ -49,6 +49,7 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		{fmt.Sprintf(job, ignores), ofJob, "and waits again 0s"},
 		{fmt.Sprintf(job, "activeDeadlineSeconds: 1800"), ofJob, "job/w ends by 2030-01-01 11:30 UTC 0s"},
 		{fmt.Sprintf(job, "activeDeadlineSeconds: 7200, "+ignores), ofJob, "and waits again; its time limit ends it at 2030-01-01 13:00 UTC 1h0m10s"},
+		{fmt.Sprintf(job, "activeDeadlineSeconds: 4500, "+ignores), ofJob, "and fails unless it can finish on other nodes by its time limit"},
 		{fmt.Sprintf(spark, ""), ofSpark, "spark/w is evicted at 2030-01-01 12:01 UTC, and fails: it has no restartPolicy"},
 		{fmt.Sprintf(spark, "restartPolicy: {type: OnFailure}"), ofSpark, "and waits again"},
 		{fmt.Sprintf(lostThrice, 0), ofSpark, "and fails: it has used up its retries"},
@@ -68,7 +69,7 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		}
 		o := explainv1.Occupant{Namespace: "team", Kind: "Pod", Name: "p", Pods: []string{"p"}, Fate: "Evicted", DueAt: due}
 		o.EvictedAt = due.Add(time.Minute)
-		all, err := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{Workloads: []explainv1.Occupant{o}})
+		all, err := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{End: due.Add(30 * time.Minute), Workloads: []explainv1.Occupant{o}})
 		if err != nil {
 			t.Fatal(err)
 		}
