@@ -111,7 +111,7 @@ func TestGPUIsUnhealthyUntilChecksPass(t *testing.T) {
 
 func TestMockedXIDLastsUntilItIsCleared(t *testing.T) {
 	faults := filepath.Join(t.TempDir(), "faults")
-	if err := os.WriteFile(faults, []byte("0 xid 79\n"), 0o600); err != nil {
+	if err := os.WriteFile(faults, []byte("0 xid 79\n0 busy 93\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	program := filepath.Join(filepath.Dir(os.Getenv("MUSTER_LOCAL")), "muster-nvml")
@@ -133,7 +133,9 @@ func TestMockedXIDLastsUntilItIsCleared(t *testing.T) {
 			t.Fatal(err)
 		}
 		if document.Usage != nil {
-			checks++
+			if checks++; !strings.Contains(string(document.Usage), `"`+gpureport.Utilization+`":93`) {
+				t.Fatalf("the usage of a busy GPU is %s", document.Usage)
+			}
 		} else if state := document.GPUs[0].Health.State; state != gpuhealth.Unhealthy {
 			t.Fatalf("the GPU is %s after %d checks", state, checks)
 		}

@@ -35,6 +35,8 @@ type faultyDevice struct {
 	*server.Device
 	lost  bool
 	needs nvml.DeviceGpuRecoveryAction
+	// utilization is in percent.
+	utilization uint32
 	// podMemory holds the simulated memory usage in bytes, by pod UID.
 	podMemory map[string]uint64
 }
@@ -55,6 +57,11 @@ func (w *faultInjector) register(fake *server.Device) {
 			return "", nvml.ERROR_GPU_IS_LOST
 		}
 		return fake.UUID, nvml.SUCCESS
+	}
+	fake.GetUtilizationRatesFunc = func() (nvml.Utilization, nvml.Return) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return nvml.Utilization{Gpu: p.utilization}, nvml.SUCCESS
 	}
 	fake.GetFieldValuesFunc = func(values []nvml.FieldValue) nvml.Return {
 		w.mu.Lock()
@@ -92,6 +99,9 @@ func (w *faultInjector) applyLine(line string) {
 	case "memory":
 		p.podMemory[pod] = number * mib
 		return // the driver sends no event for an allocation
+	case "busy":
+		p.utilization = uint32(min(number, 100))
+		return
 	case "lost":
 		p.lost = true
 	case "reset":

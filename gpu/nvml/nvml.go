@@ -27,7 +27,7 @@ type Listener struct {
 }
 
 // Faults lists the faults that can be injected into mock GPUs.
-var Faults = []string{"xid NUMBER", "lost", "reset", "well", "memory MIB POD_UID"}
+var Faults = []string{"xid NUMBER", "lost", "reset", "well", "busy PERCENT", "memory MIB POD_UID"}
 
 // Options configures which GPUs are read.
 type Options struct {

@@ -111,7 +111,7 @@ func (r *releaser) findHolders(ctx context.Context, isEnabled bool, now time.Tim
 	if isEnabled {
 		if all, err = findCandidates(ctx, r.store, now); err != nil {
 			r.storeFailedAt = now
-			return nil, err
+			return nil, errors.Join(err, r.withdrawAll(ctx))
 		}
 	}
 	for c := range r.warned {
@@ -132,6 +132,22 @@ func (r *releaser) findHolders(ctx context.Context, isEnabled bool, now time.Tim
 		}
 	}
 	return holders, err
+}
+
+// withdrawAll withdraws the warnings of the last round, whose deadlines do not hold without metrics.
+func (r *releaser) withdrawAll(ctx context.Context) (err error) {
+	for c := range r.warned {
+		o := jobview.Named(c.kind).Object()
+		failure := r.client.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: c.name}, o)
+		if failure == nil {
+			failure = r.record(ctx, o, nil, map[string]any{})
+		}
+		if failure = client.IgnoreNotFound(failure); failure == nil {
+			delete(r.warned, c)
+		}
+		err = errors.Join(err, c.wrap(failure))
+	}
+	return err
 }
 
 // examine returns a workload as a holder. If it is none, examine withdraws its warning and returns nil.

@@ -116,6 +116,10 @@ func TestAnOutageOfTheStoreRestartsTheWarning(t *testing.T) {
 	got := s.rounds(1)
 	s.isStoreDown = true
 	got += s.rounds(2)
+	job := jobview.Named("job").Object()
+	if err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "a", Name: "a"}, job); err != nil || !jobview.IdleGPUsOf(job).At.IsZero() {
+		t.Errorf("during the outage, the warning is %+v (%v)", jobview.IdleGPUsOf(job), err)
+	}
 	s.isStoreDown = false
 	if got += s.rounds(3); got != ".....a" {
 		t.Errorf("got %s", got)

@@ -386,7 +386,8 @@ func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix stri
 	case g.decl.RunsForever, g.decl.IsVM:
 		return []string{"It does not end by itself, so it would still run when the window begins."}, ""
 	case s.Runtime > 0:
-		return []string{"Its runtime of " + gang.Duration(s.Runtime.Round(time.Second)) + " does not end before the window."}, ""
+		runtime, margin := gang.Duration(s.Runtime.Round(time.Second)), gang.Duration(booking.Startup+window.Grace+s.Notice)
+		return []string{"Its runtime of " + runtime + ", plus " + margin + " to start and stop, does not end before the window."}, ""
 	}
 	return []string{"Its runtime is unknown, so it could still run when the window begins."}, fix
 }

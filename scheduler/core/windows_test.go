@@ -100,7 +100,7 @@ func TestNodesRunWorkThatEndsInTimeUntilTheirWindow(t *testing.T) {
 	saves := c.submit(onePod("saves", "saves", 2, 2*time.Hour))
 	c.want(0, 0, 1, 1)
 	c.wantMessage(long, "waiting for nodes that are reserved by the window window-0")
-	c.wantMessage(long, "Its runtime of 1h does not end before the window")
+	c.wantMessage(long, "Its runtime of 1h, plus 1m to start and stop, does not end before the window")
 	c.wantMessage(unknown, "Its runtime is unknown")
 	r, _ := c.Machine.Record(long.id())
 	if f := c.predict(new(onePod("", "team", 8, time.Hour))); r.Verdict.Code != gang.InWindow || f.Verdict.String() != r.Verdict.String() ||
