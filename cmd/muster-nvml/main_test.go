@@ -111,7 +111,7 @@ func TestGPUIsUnhealthyUntilChecksPass(t *testing.T) {
 
 func TestMockedXIDLastsUntilItIsCleared(t *testing.T) {
 	faults := filepath.Join(t.TempDir(), "faults")
-	if err := os.WriteFile(faults, []byte("0 xid 79\n0 busy 93\n"), 0o600); err != nil {
+	if err := os.WriteFile(faults, []byte("0 xid 79\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	program := filepath.Join(filepath.Dir(os.Getenv("MUSTER_LOCAL")), "muster-nvml")
@@ -133,12 +133,35 @@ func TestMockedXIDLastsUntilItIsCleared(t *testing.T) {
 			t.Fatal(err)
 		}
 		if document.Usage != nil {
-			if checks++; !strings.Contains(string(document.Usage), `"`+gpureport.Utilization+`":93`) {
-				t.Fatalf("the usage of a busy GPU is %s", document.Usage)
-			}
+			checks++
 		} else if state := document.GPUs[0].Health.State; state != gpuhealth.Unhealthy {
 			t.Fatalf("the GPU is %s after %d checks", state, checks)
 		}
+	}
+}
+
+func TestAMockGPUCanBeBusy(t *testing.T) {
+	faults := filepath.Join(t.TempDir(), "faults")
+	if err := os.WriteFile(faults, []byte("0 busy 93\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(filepath.Dir(os.Getenv("MUSTER_LOCAL")), "muster-nvml")
+	if _, err := os.Stat(program); err != nil {
+		t.Skip("run make build first: ", err)
+	}
+	watch := exec.CommandContext(t.Context(), program, "--watch", "--usage", "--interval=1ms", "--mock-gpus=1", "--mock-faults="+faults)
+	out, err := watch.StdoutPipe()
+	if err := errors.Join(err, watch.Start()); err != nil {
+		t.Fatal(err)
+	}
+	var document struct{ Usage json.RawMessage }
+	for documents := json.NewDecoder(out); document.Usage == nil; {
+		if err := documents.Decode(&document); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !strings.Contains(string(document.Usage), `"`+gpureport.Utilization+`":93`) {
+		t.Errorf("the usage is %s", document.Usage)
 	}
 }
 

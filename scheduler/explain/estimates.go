@@ -153,9 +153,10 @@ func (e *Estimates) Score(id gang.ID, start time.Time) (estimate.Estimate, bool)
 
 // suppose adds the estimate of a hypothetical gang to a prediction, if simulations have time left.
 func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p *v1.Prediction) {
-	if e == nil || !e.supposing.TryLock() {
+	if e == nil {
 		return
 	}
+	e.supposing.Lock() // The allowance limits the wait.
 	defer e.supposing.Unlock()
 	if !e.whatIfAllowed.refill(e.Now(), estimatesShare) {
 		return
