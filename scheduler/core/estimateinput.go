@@ -93,19 +93,20 @@ func snapshotOf(m *Machine, waiters []*group, now time.Time) *estimate.Snapshot 
 	return s
 }
 
-// supposePreemptionsDone replaces the victims in a snapshot by the waiting gangs that get their capacity.
+// supposePreemptionsDone removes the departing pods from a snapshot, and adds the waiting gangs that have preempted pods.
 func supposePreemptionsDone(m *Machine, s *estimate.Snapshot) {
-	victims := map[gang.PodID]bool{}
+	departs := map[gang.PodID]bool{}
+	for _, id := range m.departingPods() {
+		departs[id] = true
+	}
 	for _, pre := range m.holds.Preemptions() {
 		g := m.groups[pre.For]
 		if g == nil || g.phase != Waiting {
 			continue
 		}
-		for id := range pre.Departing {
-			victims[id] = true
-		}
 		for _, node := range ordered.Keys(pre.Takes) {
-			s.Pods = append(s.Pods, cluster.Pod{ID: gang.PodID(string(pre.For) + " " + node), Gang: pre.For, Node: node, Request: pre.Takes[node].Request})
+			id := gang.PodID(string(pre.For) + " " + node)
+			s.Pods = append(s.Pods, cluster.Pod{ID: id, Gang: pre.For, Node: node, Request: pre.Takes[node].Request})
 		}
 		run := g.run()
 		run.Launched = latest(s.Now, m.victimsGoneBy(g))
@@ -113,10 +114,10 @@ func supposePreemptionsDone(m *Machine, s *estimate.Snapshot) {
 		s.Queues.Charge(pre.For, g.queueName(), g.demand(g.need()))
 	}
 	s.Pods = slices.DeleteFunc(s.Pods, func(p cluster.Pod) bool {
-		if victims[p.ID] {
+		if departs[p.ID] {
 			s.Queues.Discharge(p.Gang, m.book.Node(p.Node).PodQuota(p.Request, p.GPUs))
 		}
-		return victims[p.ID]
+		return departs[p.ID]
 	})
 }
 

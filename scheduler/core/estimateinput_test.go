@@ -151,3 +151,14 @@ func TestAnEstimateLeavesAUsersRoomToTheirFirstGang(t *testing.T) {
 		t.Errorf("got the estimate %+v for a start at %s", e, small.started)
 	}
 }
+
+func TestAnEstimateCountsTerminatingPodsAsGone(t *testing.T) {
+	w := coretest.Cluster(1, 4)
+	submitTimed(w, "cancelled", "", 1, 4, 9*time.Hour)
+	submitTimed(w, "first", "", 1, 4, time.Hour)
+	second := submitTimed(w, "second", "", 1, 4, time.Hour)
+	w.Terminate("cancelled-0")
+	if e := estimates(w)[second]; e.At.Sub(w.Now.Add(time.Hour)).Abs() > time.Minute {
+		t.Errorf("got %+v at %s", e, w.Now)
+	}
+}
