@@ -30,7 +30,7 @@ func (h *History) Runtimes(running []Run, now time.Time) *Runtimes {
 	for _, took := range h.took {
 		d.all = append(d.all, observation{took, true})
 	}
-	// The history covers only the latest ends. The matching running gangs are those that began during these runs.
+	// A sample of the running gangs is enough, because the history is a sample too.
 	for i := range running {
 		if r := &running[i]; !r.Launched.IsZero() && i%(len(running)/maxTook+1) == 0 {
 			d.all = append(d.all, observation{ran: now.Sub(r.Launched)})
@@ -59,8 +59,8 @@ func (d *Runtimes) DrawEnd(r *Run, now time.Time, sample uint64) time.Time {
 	return now.Add(max(took-ran, time.Millisecond))
 }
 
-// draw returns a runtime above ran. A declared runtime is scaled as those of earlier gangs were. Otherwise each class is used
-// with a probability that grows with its number of longer runs.
+// draw returns a runtime above ran. A declared runtime is scaled by the part that an earlier gang used. Otherwise each class is
+// used with a probability that grows with its number of longer runs.
 func (d *Runtimes) draw(r *Run, ran time.Duration, dice *dice) time.Duration {
 	h := d.history
 	if r.Declared > 0 {

@@ -154,10 +154,11 @@ func TestAnEstimateLeavesAUsersRoomToTheirFirstGang(t *testing.T) {
 
 func TestAnEstimateCountsTerminatingPodsAsGone(t *testing.T) {
 	w := coretest.Cluster(1, 4)
-	submitTimed(w, "cancelled", "", 1, 4, 9*time.Hour)
+	cancelled := submitTimed(w, "cancelled", "", 1, 4, 9*time.Hour)
 	submitTimed(w, "first", "", 1, 4, time.Hour)
 	second := submitTimed(w, "second", "", 1, 4, time.Hour)
 	w.Terminate("cancelled-0")
+	w.Remove(cancelled)
 	if e := estimates(w)[second]; e.At.Sub(w.Now.Add(time.Hour)).Abs() > time.Minute {
 		t.Errorf("got %+v at %s", e, w.Now)
 	}
