@@ -64,11 +64,11 @@ func (d *Runtimes) DrawEnd(r *Run, now time.Time, sample uint64) time.Time {
 func (d *Runtimes) draw(r *Run, ran time.Duration, dice *dice) time.Duration {
 	h := d.history
 	if r.Declared > 0 {
-		var scaled []time.Duration
+		scaled := slices.Repeat([]time.Duration{r.Declared}, MinBasis) // A few short runs prove little.
 		for _, used := range h.used {
 			scaled = append(scaled, time.Duration(min(used*float64(r.Declared), float64(longestRun))))
 		}
-		if took, found := dice.pickLonger(append(scaled, r.Declared), ran, 0); found {
+		if took, found := dice.pickLonger(scaled, ran, 0); found {
 			return took
 		}
 	}

@@ -45,7 +45,8 @@ func (m *Machine) quotasChanged() {
 		if m.charge(id); before != m.queues.ChargedTo(id) {
 			g.extraShown.next = time.Time{} // The published verdict names the former queue.
 		}
-		if m.touch(g); g.explained == gang.AtLimit { // The published verdict might name a former limit.
+		m.touch(g)
+		if g.explained == gang.AtLimit { // The published verdict might name a former limit.
 			g.shown.next = time.Time{}
 		}
 		if g.entitled, g.turn.Promised = false, false; g.preempts != nil { // The gang might have quota in another flavor now.
