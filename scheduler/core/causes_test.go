@@ -44,7 +44,7 @@ func TestTheExplanationNamesTheCause(t *testing.T) {
 			s.submit(job("running", "q", 2))
 			return s.submit(job("next", "q", 1))
 		},
-		"cordoned or not ready have another 4 GPUs": func(s *steady) *workload {
+		"cordoned, in maintenance or not ready have another 4 GPUs": func(s *steady) *workload {
 			s.queues(queue.Spec{Name: "idle", Guarantee: four})
 			changeNode(s, func(n *cluster.Node) { n.Ready = false })
 			return s.submit(job("next", "", 1))

@@ -163,3 +163,15 @@ func TestAnEstimateCountsTerminatingPodsAsGone(t *testing.T) {
 		t.Errorf("got %+v at %s", e, w.Now)
 	}
 }
+
+func TestAHypotheticalGangAtTheLimitOfItsQueueHasAnEstimate(t *testing.T) {
+	w := coretest.Cluster(2, 4)
+	w.SetQueue(queue.Spec{Name: "a", Weight: 1, Backfill: true, MaxRunning: 1, UserTurns: new(true)})
+	submitTimed(w, "runs", "a", 1, 1, time.Hour)
+	submitTimed(w, "waits", "a", 1, 1, time.Hour)
+	decl := supposed(w, "a", 1, 1)
+	got := new(estimate.Calibration).Apply(estimate.Simulate(core.EstimateInputWith(w.Machine, decl, 0, w.Now)))[decl.ID]
+	if got.At.Sub(w.Now.Add(2*time.Hour)).Abs() > time.Minute {
+		t.Errorf("got %+v at %s", got, w.Now)
+	}
+}

@@ -261,6 +261,42 @@ func TestAQueueOverItsBudgetGoesLastAndKeepsItsJobs(t *testing.T) {
 	s.want(0, 1, 0)
 }
 
+func TestAQueueOverItsBudgetDoesNotGoFirstWithTheShareOfItsParent(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 32, 8)
+	s.queues(queue.Spec{Name: "research", Deserved: gpusOf(16)}, queue.Spec{Name: "other", Backfill: true, Deserved: gpusOf(8)},
+		queue.Spec{Name: "spent", Parent: "research", Backfill: true, Deserved: gpusOf(8), Budget: 100},
+		queue.Spec{Name: "idle", Parent: "research", Backfill: true, Deserved: gpusOf(8)})
+	s.submit(onePod("own", "spent", 8, 9*time.Hour))
+	s.submit(onePod("borrowed", "spent", 8, time.Hour))
+	s.submit(onePod("others", "other", 8, 9*time.Hour))
+	s.SetHours(map[string]float64{"spent": 100})
+	next, later := s.submit(onePod("next", "spent", 8, time.Hour)), s.submit(onePod("later", "other", 8, time.Hour))
+	s.run(4 * time.Hour)
+	if s.wantEvictions(0); later.started.IsZero() || !next.started.After(later.started) {
+		t.Errorf("the queue over its budget starts at %s, and the other queue at %s", next.started, later.started)
+	}
+}
+
+func TestPastUsageFollowsTheWeightsUnderACapability(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(8, 32, 8)
+	s.SetQueue(queue.Spec{Name: "team", Weight: 9, Backfill: true, Capability: gpusOf(8)})
+	jobs := map[string][]*workload{}
+	for name, weight := range map[string]int64{"a": 3, "b": 1} {
+		s.SetQueue(queue.Spec{Name: name, Parent: "team", Weight: weight, Backfill: true, UsageHalfLife: 7 * 24 * time.Hour})
+	}
+	for i := range 80 {
+		name := []string{"a", "b"}[i%2]
+		jobs[name] = append(jobs[name], s.submit(onePod(fmt.Sprint(name, i), name, 8, time.Hour)))
+	}
+	s.run(40 * time.Hour)
+	started := len(slices.DeleteFunc(jobs["a"], func(w *workload) bool { return w.started.IsZero() }))
+	if started < 28 || started > 32 {
+		t.Errorf("the queue with three quarters of the weight has started %d of 40 jobs", started)
+	}
+}
+
 func TestARaisedMinimumCountsTowardTheLimitOfItsUser(t *testing.T) {
 	c := &site{steady: newSteady(t.Fatalf)}
 	c.nodes(2, 32, 4)

@@ -159,7 +159,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {
 		lost := m.Unavailable().Get(lacks.Resource)
 		if lost > 0 {
-			v = v.Add("Nodes that are cordoned or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
+			v = v.Add("Nodes that are cordoned, in maintenance or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
 		}
 		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
 			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")

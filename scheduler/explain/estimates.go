@@ -159,6 +159,9 @@ func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p
 	e.supposing.Lock() // The allowance limits the wait.
 	defer e.supposing.Unlock()
 	if !e.whatIfAllowed.refill(e.Now(), estimatesShare) {
+		if p.Estimate == nil {
+			p.WhyNoEstimate = "what-if queries have used up their time for estimates; ask again in a minute"
+		}
 		return
 	}
 	simulation, err := e.simulate(ctx, &e.whatIfAllowed, func(m *core.Machine) *estimate.Snapshot {

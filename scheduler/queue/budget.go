@@ -38,7 +38,12 @@ func (n *node) overBudget(leaf *node) *node {
 
 // compareBudgets orders a queue last if it has used up its budget and exceeds its share. Within its share, it would reclaim anyway.
 func compareBudgets(a, b *candidate) int {
-	return trueFirst(!a.overBudget || a.fair, !b.overBudget || b.fair)
+	return trueFirst(!a.borrowsOverBudget(), !b.borrowsOverBudget())
+}
+
+func (c *candidate) borrowsOverBudget() bool {
+	borrows := !c.fair || c.usesAncestorsShare
+	return c.overBudget && borrows
 }
 
 // withinBudget limits the demand of a queue that has used up its budget to its static share or its usage. The queue then cannot

@@ -129,10 +129,25 @@ func (n *node) pastScore(total resource.Vector) (score float64) {
 
 // comparePast orders two siblings that both borrow by their past usage.
 func comparePast(a, b *candidate) int {
-	if a.entitled || b.entitled || a.child.past == nil || b.child.past == nil {
+	if a.ignoresPast || b.ignoresPast || a.child.past == nil || b.child.past == nil {
 		return 0
 	}
 	return cmp.Compare(a.child.past.score, b.child.past.score)
+}
+
+// isWithinCappedShare reports whether a queue stays within its part of each ancestor's capability. Static shares ignore capabilities,
+// so all queues under a low capability would otherwise count as entitled.
+func (b branch) isWithinCappedShare(more resource.Vector) bool {
+	for at := b.parent; at != nil; at = at.parent {
+		for _, limit := range at.Capability {
+			asked, whole := more.Get(limit.Name), at.entitled.Get(limit.Name)
+			isCapped := asked > 0 && limit.Value < whole
+			if isCapped && float64(b.taken.Get(limit.Name)+asked) > float64(b.entitled.Get(limit.Name))*float64(limit.Value)/float64(whole) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // PastChanges returns a number that grows when the result of Past changes.

@@ -14,8 +14,12 @@ type candidate struct {
 	// entitled is true if the child queue stays within its static share when the gang starts. fair is true if the queue
 	// stays within its static share or its fair share.
 	entitled, fair bool
+	// ignoresPast is true if the gang is entitled, even if the static share shrinks to fit the capabilities of the ancestors.
+	ignoresPast bool
 	// overBudget is true if a queue from leaf up to child has used up its budget.
 	overBudget bool
+	// usesAncestorsShare is true if that queue is below child, and exceeds its own share.
+	usesAncestorsShare bool
 }
 
 // candidate builds the candidate of the queue child from a waiting gang (next). The gang waits in the queue leaf, and
@@ -33,7 +37,10 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 func (t *Tree) candidate(child, leaf *node, s Standing) candidate {
 	b := child.branchOf(leaf)
 	c := candidate{child: child, leaf: leaf, entitled: s.Entitled || b.isEntitledTo(child.forShares(s.Asks))}
-	c.overBudget = child.overBudget(leaf) != nil
+	c.ignoresPast = c.entitled && (child.past == nil || b.isWithinCappedShare(s.Asks))
+	if spent := child.overBudget(leaf); spent != nil {
+		c.overBudget, c.usesAncestorsShare = true, spent != child && !t.candidate(spent, leaf, s).fair
+	}
 	if c.fair = c.entitled; !c.fair && child.parent != nil && len(child.parent.children) > 1 {
 		t.divide()
 		c.fair = slices.ContainsFunc(t.namedParts(s.Asks), b.isWithinFair)
@@ -58,8 +65,9 @@ func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 			return false
 		}
 	}
-	entitled := own.branchOf(mine).isEntitledTo(own.forShares(more)) // The fair share would change with the new demand.
-	return goesFirst(&candidate{child: own, leaf: mine, next: e, entitled: entitled, fair: entitled, overBudget: own.overBudget(mine) != nil})
+	c := t.tree.candidate(own, mine, Standing{Asks: more})
+	c.next, c.fair = e, c.entitled // The fair share would change with the new demand.
+	return goesFirst(&c)
 }
 
 // ranking returns a heap with the candidate of each child of a queue. The candidate that goes next is at the top.
