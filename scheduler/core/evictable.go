@@ -61,10 +61,11 @@ func (m *Machine) addRights(g *group, e queue.Entry, q *preemption.Query, unprot
 	if g.growth > 0 && !grows { // Members within MinResources cannot be evicted separately, so all of them must fit the queue's share.
 		more = more.Add(g.reserveQuota(g.unusedMinResources().Short(more)))
 	}
+	isReserved := g.reservedForOthers()
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
 		Entry: e, More: more, Wants: q.Request.Wants, NeverPreempts: first != nil && first.NeverPreempts,
 		IgnoreReclaimable: unprotected, HasQuota: g.replacesAdmitted(), Separable: grows || g.decl.SinglePod,
-		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) },
+		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) || isReserved(node) },
 	}, q.Leaving)
 	var confined *confinement
 	if g.foundNoVictims { // Queues that exceed their share of the whole cluster lose pods first.

@@ -142,14 +142,19 @@ func (mem *Member) formerHome(queues *queue.Tree) string {
 // recharge updates the queues with the current usage of gangs. The queue tree also calls it before each query: see
 // queue.Tree.KeepCharged.
 func (m *Machine) recharge() {
-	for _, id := range m.book.Recharged() {
+	recharged := m.book.Recharged()
+	for _, id := range recharged {
 		m.charge(id)
 	}
-	if now := m.book.Changes(); now != m.totalAt || m.tolerances.changed {
-		m.totalAt, m.tolerances.changed = now, false
+	isResized := m.book.Changes() != m.totalAt || m.tolerances.changed
+	if isResized {
+		m.totalAt, m.tolerances.changed = m.book.Changes(), false
 		m.queues.SetTotal(m.book.ForGangs())
 		m.queues.SetLost(m.book.OnLostNodes())
 		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))
+	}
+	if isResized || len(recharged) > 0 {
+		m.queues.SetReserved(m.book.Reserved(m.tolerances.tolerate))
 	}
 }
 

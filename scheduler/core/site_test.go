@@ -207,12 +207,12 @@ func (c *site) fits(w *workload, stays func(*workload) bool) bool {
 			return false
 		}
 	}
-	var usable int64
+	usable := int64(gpusPerNode * len(c.Nodes)) // The gang must leave the guarantees on nodes that are open to it.
 	for node := range c.Nodes {
-		if !slices.ContainsFunc(c.Windows, func(in window.Window) bool {
-			return in.State == window.Active && in.Queues == nil && in.Selects(node, nil)
+		if slices.ContainsFunc(c.Windows, func(in window.Window) bool {
+			return in.State == window.Active && !admits(&in, w.queue) && in.Selects(node, nil)
 		}) {
-			usable += gpusPerNode
+			usable -= gpusPerNode - onNode[node]
 		}
 	}
 	return c.fitsCaps(w, stays) && c.committed("", inQueue) <= usable &&

@@ -164,6 +164,12 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
 			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")
 		}
+		if closed := m.queues.ClosedTo(g.queueName()).Get(lacks.Resource); closed > 0 && !lacks.Never {
+			v = v.Add("Nodes that are reserved for other queues have another " + resource.Describe(lacks.Resource, closed) + " free.")
+		}
+		if windows := closedWindows(m, g, m.now); len(windows) > 0 && v.RuledOut[gang.NodeInWindow] == 0 {
+			v = v.Add("Some of its nodes are reserved by the window " + listWindows(windows) + ".")
+		}
 	}
 	return v
 }

@@ -36,7 +36,8 @@ func setWindows(m *Machine, all []window.Window) {
 
 // publishWindows applies the active windows of a node to the fair shares, and to the pods outside gangs.
 func publishWindows(m *Machine, node string) {
-	m.book.SetWithdrawn(node, m.windows.IsInMaintenance(node))
+	isActive, owners := m.windows.Owners(node)
+	m.book.SetWindow(node, isActive, owners)
 	m.changedNodes[node] = true
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
@@ -429,5 +430,45 @@ func TestAReservationListsThePodsWithoutAQueue(t *testing.T) {
 	w := c.addWindow(time.Hour, time.Hour, []string{"team"}, "n0")
 	if r, _ := core.WindowNamed(c.Machine, w.Name); fmt.Sprint(r.PodsWithoutQueue) != "map[default:[web]]" {
 		t.Errorf("got %v", r.PodsWithoutQueue)
+	}
+}
+
+func TestAnUnusedGuaranteeStaysFreeOutsideTheReservationsOfOtherQueues(t *testing.T) {
+	for _, test := range []struct {
+		name, owner string
+		ownerRuns   int
+		borrowed    int64
+	}{
+		{"an idle reservation", "saves", 0, 16},
+		{"a busy reservation", "saves", 1, 16},
+		{"the reservation keeps its owner's guarantee", "keeps", 0, 24},
+		{"the borrower's own reservation", "team", 0, 24},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newWindowSite(t, 4)
+			c.queues(queue.Spec{Name: "keeps", Backfill: true, Guarantee: resource.Vector{}.With(gpu, 8)})
+			c.addWindow(0, 24*time.Hour, []string{test.owner}, "n0")
+			for i := range test.ownerRuns {
+				c.submit(onePod(fmt.Sprint("owner", i), test.owner, 4, 0))
+			}
+			var last *workload
+			for i := range 8 {
+				last = c.submit(onePod(fmt.Sprint("borrower", i), "team", 4, 0))
+			}
+			c.run(10 * time.Minute)
+			all := func(*workload) bool { return true }
+			if got := c.used("team", all); got != test.borrowed {
+				t.Fatalf("the borrower uses %d GPUs, want %d\n%s", got, test.borrowed, c.describe())
+			}
+			if test.owner == "saves" {
+				c.wantMessage(last, "reserved by the window window-0")
+			}
+			c.submit(onePod("guaranteed-0", "keeps", 4, 0))
+			c.submit(onePod("guaranteed-1", "keeps", 4, 0))
+			c.run(10 * time.Minute)
+			if c.wantEvictions(0); c.used("keeps", all) != 8 {
+				t.Errorf("the guarantee was not free\n%s", c.describe())
+			}
+		})
 	}
 }

@@ -74,7 +74,7 @@ func newFuture(s *Snapshot, runtimes *booking.Runtimes, sample uint64) *future {
 	for i := range s.Pods {
 		f.addPod(s.Pods[i])
 	}
-	f.calendar = window.NewCalendar(slices.Clone(s.Windows), f.book.Empty().Rows)
+	f.setWindows(slices.Clone(s.Windows))
 	for i := range s.Running {
 		f.run(&s.Running[i], time.Time{})
 	}
@@ -82,6 +82,27 @@ func newFuture(s *Snapshot, runtimes *booking.Runtimes, sample uint64) *future {
 		f.enqueue(&s.Waiters[i])
 	}
 	return f
+}
+
+func (f *future) setWindows(all []window.Window) {
+	f.calendar = window.NewCalendar(all, f.book.Empty().Rows)
+	if len(all) == 0 || !f.queues.HasGuarantees() {
+		return
+	}
+	for _, n := range f.Nodes {
+		isActive, owners := f.calendar.Owners(n.Name)
+		f.book.SetWindow(n.Name, isActive, owners)
+	}
+	f.countClosedNodes()
+}
+
+// countClosedNodes updates the capacity that cannot keep the guarantees of all queues.
+func (f *future) countClosedNodes() {
+	if len(f.Windows) > 0 && f.queues.HasGuarantees() {
+		tolerates := func([]gang.Taint) bool { return true }
+		f.queues.SetUnusable(f.book.Unusable(tolerates))
+		f.queues.SetReserved(f.book.Reserved(tolerates))
+	}
 }
 
 func (f *future) addPod(p cluster.Pod) {
@@ -140,6 +161,7 @@ func (f *future) start(w *waiter, j *admission.Job, d *admission.Decision) {
 		f.place(id, &j.Request.Wants[share.Want].Shape, share)
 	}
 	f.holds.NoteStart(j.Queue, slots)
+	f.countClosedNodes()
 	var evictedAt time.Time
 	if d.Passes != "" && j.Evictable {
 		evictedAt = j.End.At.Add(f.ForecastGrace)
@@ -168,6 +190,7 @@ func (f *future) end(id gang.ID) {
 	f.queues.Charge(id, f.queues.ChargedTo(id), queue.Demand{})
 	delete(f.podsOf, id)
 	delete(f.running, id)
+	f.countClosedNodes()
 }
 
 // play runs the future until the needed gangs have started or nothing more happens. It returns false if the work exceeds
@@ -203,7 +226,7 @@ func (f *future) advance() bool {
 		for i := range f.calendar.All {
 			f.calendar.All[i].Advance(f.now)
 		}
-		f.calendar = window.NewCalendar(f.calendar.All, f.book.Empty().Rows)
+		f.setWindows(f.calendar.All)
 		f.book.NoteFreed()
 		f.holds.NoteQueueChange()
 	}

@@ -7,16 +7,18 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
 )
 
-// closedNodes sums the free capacity of nodes that reject pods without tolerations, grouped by their taints.
+// closedNodes sums the free capacity of nodes that reject pods without tolerations, grouped by their taints. It includes the
+// nodes in active windows.
 type closedNodes struct {
 	pools map[string]*closedPool
 	nodes map[string]closedNode
 	// lost holds the nodes that no longer exist but still have pods, each with the quota of its pods outside any gang.
 	lost map[string]resource.Vector
-	// withdrawn holds the nodes that count as cordoned, although they are not.
-	withdrawn map[string]bool
+	// owners holds the queues that may use each node in an active window. Without any, the node counts as cordoned.
+	owners map[string][]string
 	// stale holds the nodes that have changed since the sums of free capacity were last read.
 	stale map[string]bool
 }
@@ -24,6 +26,7 @@ type closedNodes struct {
 type closedPool struct {
 	// taints is nil for nodes that are cordoned or not ready.
 	taints []gang.Taint
+	owners []string
 	nodes  int
 	free   resource.Vector
 }
@@ -36,18 +39,38 @@ type closedNode struct {
 func newClosedNodes() closedNodes {
 	return closedNodes{
 		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]resource.Vector{}, stale: map[string]bool{},
-		withdrawn: map[string]bool{},
+		owners: map[string][]string{},
 	}
 }
 
-// SetWithdrawn sets whether the free capacity of a node is unusable for a reason that the node does not show.
-func (b *Book) SetWithdrawn(node string, is bool) {
-	if b.closed.withdrawn[node] == is {
+// SetWindow sets whether a node is in an active window, and the queues that may then use it.
+func (b *Book) SetWindow(node string, isActive bool, owners []string) {
+	if old, was := b.closed.owners[node]; was == isActive && slices.Equal(old, owners) {
 		return
 	}
-	if b.closed.withdrawn[node], b.closed.stale[node] = true, true; !is {
-		delete(b.closed.withdrawn, node)
+	if b.closed.owners[node], b.closed.stale[node] = owners, true; !isActive {
+		delete(b.closed.owners, node)
 	}
+}
+
+// Reserved is free capacity that only some queues and their descendants can use.
+type Reserved struct {
+	Queues []string
+	Free   resource.Vector
+}
+
+// Reserved returns the free capacity of the nodes in active reservations, without the part that Unusable returns.
+func (b *Book) Reserved(isTolerated func([]gang.Taint) bool) (all []Reserved) {
+	if len(b.closed.owners) == 0 {
+		return nil
+	}
+	b.refreshStale()
+	for _, key := range ordered.Keys(b.closed.pools) {
+		if p := b.closed.pools[key]; len(p.owners) > 0 && p.isUsable(isTolerated) {
+			all = append(all, Reserved{p.owners, p.free})
+		}
+	}
+	return all
 }
 
 // NoteNodeRules records that other gangs may use the nodes than before.
@@ -101,7 +124,7 @@ func (b *Book) IsUnusable(node string, isTolerated func([]gang.Taint) bool) bool
 }
 
 func (p *closedPool) isUsable(isTolerated func([]gang.Taint) bool) bool {
-	return p.taints != nil && isTolerated(p.taints)
+	return p.taints != nil && (len(p.taints) == 0 || isTolerated(p.taints))
 }
 
 func (b *Book) refreshClosed(name string) {
@@ -123,17 +146,22 @@ func (b *Book) refreshClosed(name string) {
 			c.lost[name] = foreign
 		}
 	}
-	if !exists || cluster.Takes(row.Node, &gang.Shape{}) && !c.withdrawn[name] {
+	owners, isInWindow := c.owners[name]
+	if !exists || cluster.Takes(row.Node, &gang.Shape{}) && !isInWindow {
 		return
 	}
 	var taints []gang.Taint
-	if row.Node.Ready && !row.Node.Unschedulable && !c.withdrawn[name] {
-		taints = slices.DeleteFunc(slices.Clone(row.Node.Taints), func(t gang.Taint) bool { return t.Effect == gang.PreferNoSchedule })
+	if isInMaintenance := isInWindow && len(owners) == 0; row.Node.Ready && !row.Node.Unschedulable && !isInMaintenance {
+		taints = append([]gang.Taint{}, row.Node.Taints...)
+		taints = slices.DeleteFunc(taints, func(t gang.Taint) bool { return t.Effect == gang.PreferNoSchedule })
 	}
-	now := closedNode{fmt.Sprint(taints), row.Node.Quota(row.Free.Positive())}
+	if len(owners) > 0 { // The queues are charged for the slots.
+		row = b.minusSlots(name, row)
+	}
+	now := closedNode{fmt.Sprint(taints == nil, taints, owners), row.Node.Quota(row.Free.Positive())}
 	p := c.pools[now.pool]
 	if p == nil {
-		p = &closedPool{taints: taints}
+		p = &closedPool{taints: taints, owners: owners}
 		c.pools[now.pool] = p
 	}
 	p.nodes, p.free, c.nodes[name] = p.nodes+1, p.free.Add(now.free), now

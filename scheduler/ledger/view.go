@@ -175,12 +175,17 @@ func (b *Book) Aligned(name string) bool {
 // kept for preemptors, which victims may still use.
 func (b *Book) GPUsFit(name string) bool {
 	row, _ := b.table.Row(name)
+	return b.minusSlots(name, row).GPUs.Fits()
+}
+
+// minusSlots returns the row of a node without the capacity of its slots, except for those that are kept for preemptors.
+func (b *Book) minusSlots(name string, row cluster.Row) cluster.Row {
 	for _, s := range b.byNode[name] {
 		if s.KeptFor == "" && b.Counts(s) {
 			row = minusSlot(row, s)
 		}
 	}
-	return row.GPUs.Fits()
+	return row
 }
 
 // Zones returns the state of a node's NUMA zones for planning, and the pods on the node that use aligned resources.

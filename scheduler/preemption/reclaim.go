@@ -42,7 +42,7 @@ type Claim struct {
 	// HasQuota is true if the claim needs no additional quota, because its pods replace pods that the queue has already
 	// admitted.
 	HasQuota bool
-	// IsUnusable reports whether a node's free capacity is unavailable to all gangs. The function may be nil.
+	// IsUnusable reports whether a node's free capacity is unavailable to all gangs of the queue. The function may be nil.
 	IsUnusable func(node string) bool
 }
 
@@ -166,7 +166,7 @@ func (r *ReclaimRights) quota(id gang.PodID) resource.Vector {
 	return r.book.PodQuota(&pod)
 }
 
-// unusable returns the request of a pod if the pod's node is unavailable to all gangs.
+// unusable returns the request of a pod if Claim.IsUnusable selects its node.
 func (r *ReclaimRights) unusable(id gang.PodID) resource.Vector {
 	if p, _ := r.book.Pod(id); r.claim.IsUnusable != nil && r.claim.IsUnusable(p.Node) {
 		return r.book.PodQuota(&p)

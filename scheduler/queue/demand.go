@@ -117,5 +117,5 @@ func (t *Tree) Grants(queue string) bool {
 // other gangs that wait for the same quota.
 func (t *Tree) CheckLimits(queue string, more Demand) *Refusal {
 	t.update()
-	return t.ensureQueue(queue).refusal(more, t.total)
+	return t.refusal(t.ensureQueue(queue), more)
 }

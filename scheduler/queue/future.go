@@ -28,7 +28,7 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 		return true // The queue is not declared and has no gangs, so it has no limits.
 	}
 	defer f.suppose(ended)()
-	return n.refusal(more, t.total) == nil
+	return t.refusal(n, more) == nil
 }
 
 // suppose applies the starts and the given ends to the tree, until restore is called.

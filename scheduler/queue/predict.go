@@ -23,7 +23,7 @@ func (t *Turn) Predict(queue string, more Demand) *Refusal {
 	if n == nil {
 		return nil
 	}
-	r := n.refusal(more, t.tree.total)
+	r := t.tree.refusal(n, more)
 	if r != nil && r.Never {
 		return r
 	}

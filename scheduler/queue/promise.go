@@ -36,7 +36,7 @@ const promised = "promised to "
 func (t *Tree) HasQuota(queue string, more Demand) bool {
 	t.update()
 	defer t.withoutPromises()()
-	return t.ensureQueue(queue).refusal(more, t.total) == nil
+	return t.refusal(t.ensureQueue(queue), more) == nil
 }
 
 // LeavesPromises reports whether a preemptor can take quota before its own victims have ended, and the other preemptors still get
@@ -49,7 +49,7 @@ func (t *Tree) LeavesPromises(preemptor gang.ID, queue string, more Demand, vict
 	}
 	n := t.ensureQueue(queue)
 	defer t.suppose(off)()
-	return n.refuses(more, t.total, (*node).now) == nil
+	return t.refusesNow(n, more) == nil
 }
 
 // SetVictims sets the function that returns the usage of the pods that the preemptions wait for.
@@ -62,7 +62,7 @@ func (t *Tree) countsTwice() bool { return len(t.promises) > 0 && t.supposing ==
 func (t *Tree) fitsBesidePreemptions(n *node, more Demand) bool {
 	fitsUntil := func(restore func()) bool {
 		defer restore()
-		return n.refuses(more, t.total, (*node).now) == nil
+		return t.refusesNow(n, more) == nil
 	}
 	if t.victims == nil || !t.countsTwice() || !fitsUntil(t.withoutPromises()) {
 		return false

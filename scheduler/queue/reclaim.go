@@ -62,7 +62,7 @@ type Loss struct {
 	// Of. The victim counts as borrowing only if its required members alone would borrow. Otherwise the victim could
 	// reclaim the capacity back for its required members.
 	AboveMinimum resource.Vector
-	// Unusable is the part of the lost capacity (Of) that no gang can use after the eviction.
+	// Unusable is the part of the lost capacity (Of) that the waiting gang's queue cannot use after the eviction.
 	Unusable resource.Vector
 	// Times is the number of identical losses. Zero means one.
 	Times int64
@@ -382,7 +382,7 @@ func (n *node) isAbove(other *node) bool {
 // sum of the fractions by which the limits would be exceeded, plus missingShare.
 func (r *ReclaimRights) MissingQuota(losses []Loss) float64 {
 	var off []account
-	total := r.tree.total
+	total := r.tree.totalFor(r.claimant)
 	for _, l := range slices.Concat(r.leaving, losses) {
 		total = total.Sub(l.Unusable.Scale(max(l.Times, 1)))
 		off = append(off, account{l.Queue, Demand{All: l.all().Scale(-1)}})

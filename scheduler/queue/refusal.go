@@ -55,25 +55,29 @@ func (r *Refusal) OfCluster() bool { return r.Queue == Root && r.Reserved }
 // refusal returns the limit that the additional demand would exceed, or nil. It checks the queue and each ancestor,
 // including the guarantees of the ancestors' other children. A limit that would be exceeded even if all queues were
 // idle takes precedence, so an impossible request is reported as impossible regardless of the current usage.
-func (n *node) refusal(more Demand, total resource.Vector) *Refusal {
+func (t *Tree) refusal(n *node, more Demand) *Refusal {
 	if !more.hasParts() && !more.All.HasLent() && !n.hasLimits() {
 		return nil
 	}
-	if never := n.refuses(more, total, (*node).whenIdle); never != nil {
+	if never := n.refuses(more, t.total, (*node).whenIdle); never != nil {
 		never.Never = true
 		return never
 	}
-	r := n.refuses(more, total, (*node).now)
-	if r != nil && r.OfCluster() && r.at.tree.fitsBesidePreemptions(n, more) {
+	r := t.refusesNow(n, more)
+	if r != nil && r.OfCluster() && t.fitsBesidePreemptions(n, more) {
 		return nil
 	}
-	for at := n; r != nil && at != nil; at = at.parent {
-		r.doubled = at.tree != nil && at.tree.countsTwice() // Only the root has the tree.
+	if r != nil {
+		r.doubled = t.countsTwice()
 	}
 	if r != nil && more.Flexible {
 		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()
 	}
 	return r
+}
+
+func (t *Tree) refusesNow(n *node, more Demand) *Refusal {
+	return n.refuses(more, t.totalFor(n), (*node).now)
 }
 
 // hasLimits reports whether a queue or an ancestor has a capability, or any queue has a guarantee.

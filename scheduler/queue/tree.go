@@ -10,6 +10,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 )
 
 // Tree holds all queues, with their usage and their waiting gangs. It is not safe for concurrent use.
@@ -20,6 +21,8 @@ type Tree struct {
 	// nominal is the capacity of all nodes that queues share. unusable is the part that no gang can use, and total is
 	// the rest.
 	nominal, unusable, total resource.Vector
+	// reserved is the part of total that is free for some queues only.
+	reserved []ledger.Reserved
 	// lost holds the usage of each queue on deleted nodes, and allLost is the sum.
 	lost    map[string]resource.Vector
 	allLost resource.Vector

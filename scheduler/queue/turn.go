@@ -132,7 +132,7 @@ func (t *Turn) first(n *node) *candidate {
 func (t *Turn) RequestQuota(e Entry, more Demand) *Refusal {
 	t.tree.update()
 	n := t.tree.ensureQueue(e.Queue)
-	r := n.refusal(more, t.tree.total)
+	r := t.tree.refusal(n, more)
 	switch {
 	case r == nil:
 		r = t.behind(n, more)
@@ -274,7 +274,7 @@ func (t *Turn) CountWithinQuota(queue string, each resource.Vector, limit int) i
 	for least < most {
 		half := least + (most-least+1)/2
 		more := Demand{All: each.Scale(int64(half))}
-		if t.behind(n, more) == nil && n.refusal(more, t.tree.total) == nil {
+		if t.behind(n, more) == nil && t.tree.refusal(n, more) == nil {
 			least = half
 		} else {
 			most = half - 1

@@ -56,9 +56,19 @@ func (c *Calendar) ActiveOn(node string) string {
 	return ""
 }
 
-// IsInMaintenance reports whether no gang may use a node now.
-func (c *Calendar) IsInMaintenance(node string) bool {
-	return slices.ContainsFunc(c.onNode[node], func(w *Window) bool { return w.State == Active && len(w.Queues) == 0 })
+// Owners reports whether a window is active on a node, and returns the queues of those windows. It returns no queues during
+// maintenance.
+func (c *Calendar) Owners(node string) (isActive bool, queues []string) {
+	for _, w := range c.onNode[node] {
+		if w.State != Active {
+			continue
+		}
+		if len(w.Queues) == 0 {
+			return true, nil
+		}
+		queues = append(queues, w.Queues...)
+	}
+	return len(queues) > 0, queues
 }
 
 // Nodes returns a test for the nodes that have a matching window, or nil if no window matches.
