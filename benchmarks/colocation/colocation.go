@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"path/filepath"
 	"time"
 
@@ -25,6 +26,7 @@ type bench struct {
 	*localcluster.Cluster
 	rounds, seconds int
 	guaranteed      bool
+	alternatives    bool
 	agentArgs       []string
 	out, progress   io.Writer
 }
@@ -50,6 +52,7 @@ and report the medians. Needs root, a checkout of Muster and an otherwise idle m
 	c.Flags().IntVar(&b.rounds, "rounds", 5, "number of runs of each setup")
 	c.Flags().IntVar(&b.seconds, "seconds", 6, "duration of each run")
 	c.Flags().BoolVar(&b.guaranteed, "guaranteed", false, "give the service limits that equal its requests, and skip the load spikes")
+	c.Flags().BoolVar(&b.alternatives, "alternatives", false, "also run the batch work with SCHED_IDLE, and without the first CPU")
 	c.Flags().StringArrayVar(&b.agentArgs, "colocation-arg", nil, "flag for the agent, such as --pressure-percent=20 (repeatable)")
 	return c
 }
@@ -120,7 +123,7 @@ func (b *bench) arrange(ctx context.Context, s setup) error {
 	return b.await(ctx, time.Second, func(state *v1alpha1.ColocationState) bool {
 		return state.Pods[v1alpha1.ClassLatencySensitive]+state.Pods[v1alpha1.ClassBatch] == classified && len(state.Throttled) == 0 &&
 			errors.Join(b.call(ctx, server, "burn", 0), b.call(ctx, generator, "burn", 0),
-				b.call(ctx, batchA, "burn", s.threads), b.call(ctx, batchB, "burn", s.threads)) == nil
+				b.call(ctx, batchA, path.Join("burn", s.yield), s.threads), b.call(ctx, batchB, path.Join("burn", s.yield), s.threads)) == nil
 	})
 }
 
@@ -140,9 +143,9 @@ func (b *bench) await(ctx context.Context, interval time.Duration, holds func(*v
 }
 
 // call sends a request to a program through the API server, and reads the numbers in the response.
-func (b *bench) call(ctx context.Context, program, path string, n int, results ...any) error {
+func (b *bench) call(ctx context.Context, program, route string, n int, results ...any) error {
 	content, err := b.Client().CoreV1().RESTClient().Get().Namespace(metav1.NamespaceDefault).Resource("pods").Name(program).
-		SubResource("proxy").Suffix(path).Param("n", fmt.Sprint(n)).DoRaw(ctx)
+		SubResource("proxy").Suffix(route).Param("n", fmt.Sprint(n)).DoRaw(ctx)
 	if err == nil {
 		_, err = fmt.Sscan(string(content), results...)
 	}

@@ -17,9 +17,14 @@ type setup struct {
 	// threads is the number of busy threads of each batch pod for each CPU.
 	threads int
 	classes bool
+	// yield is a restriction that the batch threads apply to themselves.
+	yield string
 }
 
-var setups = [3]setup{{"alone", 0, false}, {"without classes", 1, false}, {"with classes", 1, true}}
+var setups = []setup{{"alone", 0, false, ""}, {"without classes", 1, false, ""}, {"with classes", 1, true, ""}}
+
+// alternatives are settings that classes do not apply.
+var alternatives = []setup{{"with classes and SCHED_IDLE", 1, true, "idle"}, {"with classes and one CPU less", 1, true, "cpuset"}}
 
 // The figures of a run. Times are in milliseconds for each request, and CPU use is in cores.
 const (
@@ -34,7 +39,11 @@ const (
 func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
 
 func (b *bench) measureLatency(ctx context.Context) error {
-	var all [len(setups)][figures][]float64
+	setups := setups
+	if b.alternatives {
+		setups = slices.Concat(setups, alternatives)
+	}
+	all := make([][figures][]float64, len(setups))
 	for round := range b.rounds {
 		for i, s := range setups {
 			run, err := b.measure(ctx, s)
@@ -56,9 +65,12 @@ func (b *bench) measureLatency(ctx context.Context) error {
 		}
 		fmt.Fprintln(table)
 	}
-	alone, without, with := &all[0], &all[1], &all[2]
-	fmt.Fprintf(table, "increase of p99 with classes: %.0f %% of the increase without them\notherwise idle CPU used by batch work: %.0f %%\n",
-		100*(median(with[p99])-median(alone[p99]))/(median(without[p99])-median(alone[p99])), 100*median(with[batchCPU])/median(alone[idleCPU]))
+	alone, without := &all[0], &all[1]
+	for i := 2; i < len(setups); i++ {
+		fmt.Fprintf(table, "%s: %.0f %% of the increase of p99 remains, and batch work uses %.0f %% of the otherwise idle CPU\n", setups[i].name,
+			100*(median(all[i][p99])-median(alone[p99]))/(median(without[p99])-median(alone[p99])),
+			100*median(all[i][batchCPU])/median(alone[idleCPU]))
+	}
 	return table.Flush()
 }
 

@@ -30,6 +30,8 @@ type Gang struct {
 	Queue string
 	// Priority is the name of the gang's PriorityClass, if any.
 	Priority string
+	// Pool is the node pool that the pods need, if any.
+	Pool string
 }
 
 // Contender is a scheduler in a comparison.
@@ -58,6 +60,8 @@ type Contender struct {
 	// queue lends unused resources to other queues, and reclaims those resources when needed. Tenants is nil if the
 	// scheduler has no such queues or the benchmark does not configure them.
 	Tenants func(part corev1.ResourceList, names []string) []*unstructured.Unstructured
+	// Guarantee keeps one of those queues from lending an amount. It is nil if the benchmark cannot configure that.
+	Guarantee func(queue *unstructured.Unstructured, amount corev1.ResourceList)
 	// PlainOnly is true if the scheduler does not support gangs.
 	PlainOnly bool
 	// GangsOnly is true if the scheduler, as the benchmark runs it, ignores pods that belong to no gang.
@@ -98,6 +102,8 @@ func (c Contender) Unsupported(s scenario.Scenario) string {
 		return "needs capacity for all pods"
 	case s.Mode == scenario.Contention && len(s.Tenants()) > 0 && c.Tenants == nil:
 		return "has no queues of tenants"
+	case slices.Contains(s.Tenants(), scenario.Guaranteed) && c.Guarantee == nil:
+		return "has no guarantees in this benchmark"
 	case s.Declared && !c.Runtimes:
 		return "ignores declared runtimes"
 	}

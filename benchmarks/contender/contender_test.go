@@ -214,7 +214,7 @@ func TestVolcanoEvictsAndPacksOnlyWhereNeeded(t *testing.T) {
 
 func TestKAIRunsGangsButNotPlainPods(t *testing.T) {
 	for _, s := range scenario.All() {
-		want := !s.Plain && !s.Declared && s.Mode != scenario.Burst && s.Mode != scenario.Loop
+		want := !s.Plain && !s.Declared && s.Mode != scenario.Burst && s.Mode != scenario.Loop && len(s.Pools()) == 0
 		if got := does(kaiAt("/kai"), s); got != want {
 			t.Errorf("%s: got %t, want %t", s.Name, got, want)
 		}

@@ -32,7 +32,7 @@ func muster() Contender {
 			return writeManifest(cluster, dir, "podgroup.yaml", volcano.PodGroupDefinition())
 		},
 		Groups: volcanoGroups, Declare: declareMuster, Join: joinVolcano,
-		Tenants: volcanoTenants,
+		Tenants: volcanoTenants, Guarantee: guaranteeInVolcano,
 	}
 }
 

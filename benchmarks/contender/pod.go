@@ -22,12 +22,16 @@ func (c Contender) NewPod(g Gang, i int) *corev1.Pod {
 	if g.GPUs > 0 {
 		requests[scenario.GPU] = *resource.NewQuantity(int64(g.GPUs), resource.DecimalSI)
 	}
+	var selector map[string]string
+	if g.Pool != "" {
+		selector = map[string]string{scenario.PoolLabel: g.Pool}
+	}
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: g.Namespace, Name: fmt.Sprintf("%s-%05d", g.Name, i), Labels: map[string]string{GangLabel: g.Name},
 		},
 		Spec: corev1.PodSpec{
-			SchedulerName: c.SchedulerName, PriorityClassName: g.Priority, AutomountServiceAccountToken: &none,
+			SchedulerName: c.SchedulerName, PriorityClassName: g.Priority, AutomountServiceAccountToken: &none, NodeSelector: selector,
 			Containers: []corev1.Container{{
 				Name: "main", Image: "simulated", Resources: corev1.ResourceRequirements{Requests: requests, Limits: requests},
 			}},

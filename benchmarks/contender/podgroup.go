@@ -31,16 +31,24 @@ func joinVolcano(p *corev1.Pod, g Gang) {
 // volcanoTenants returns one Volcano Queue per tenant, all with the same spec.deserved quota. Queues are reclaimable by
 // default.
 func volcanoTenants(part corev1.ResourceList, names []string) []*unstructured.Unstructured {
-	deserved := map[string]any{}
-	for name, n := range part {
-		deserved[string(name)] = n.String()
-	}
 	var queues []*unstructured.Unstructured
 	for _, name := range names {
-		u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"deserved": deserved}}}
+		u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"deserved": fieldsOf(part)}}}
 		u.SetGroupVersionKind(volcanov1beta1.SchemeGroupVersion.WithKind("Queue"))
 		u.SetName(name)
 		queues = append(queues, u)
 	}
 	return queues
+}
+
+func guaranteeInVolcano(queue *unstructured.Unstructured, amount corev1.ResourceList) {
+	_ = unstructured.SetNestedMap(queue.Object, fieldsOf(amount), "spec", "guarantee", "resource") // volcanoTenants creates the spec.
+}
+
+func fieldsOf(amount corev1.ResourceList) map[string]any {
+	fields := map[string]any{}
+	for name, n := range amount {
+		fields[string(name)] = n.String()
+	}
+	return fields
 }

@@ -51,7 +51,7 @@ func volcanoAt(source string) Contender {
 				})
 			return writeManifest(cluster, dir, "volcano.yaml", volcanoRBAC)
 		},
-		Groups: volcanoGroups, Declare: declareVolcano, Join: joinVolcano, Tenants: volcanoTenants,
+		Groups: volcanoGroups, Declare: declareVolcano, Join: joinVolcano, Tenants: volcanoTenants, Guarantee: guaranteeInVolcano,
 	}
 	return c.locatedBy("--volcano-dir", source, "a checkout of Volcano after make vc-scheduler vc-controller-manager", files...)
 }

@@ -14,7 +14,7 @@ func contests(list []series) Grid {
 	g := Grid{
 		Title: "Contention",
 		About: "Gangs arrive at fixed times in a cluster that cannot run all of them. The wait times are for the awaited gangs: " +
-			"the large gang, the gangs with the highest priority, or the gangs of the tenant that reclaims its share. " +
+			"the large gang, the gangs with the highest priority, or the gangs of the tenants that arrive later. " +
 			"CPU utilization is averaged over the scenario. Evicted pods are not re-created, and their work is lost.",
 		Heads: []string{
 			"scenario", "scheduler", "rounds", "awaited: started", "p50", "last", "CPUs used", "evicted pods", "pod-seconds lost",

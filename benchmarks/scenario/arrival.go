@@ -14,6 +14,8 @@ type Arrival struct {
 	Runs, Says time.Duration
 	// Tenant selects the queue that the gang is charged to. If it is empty, the shared queue is used.
 	Tenant string
+	// Pool is the node pool that the pods need, if any.
+	Pool string
 	// Priority is the name of the gang's PriorityClass, if any.
 	Priority string
 	// Awaited is true if the scenario measures how long this gang waits to start.

@@ -16,24 +16,38 @@ type contest struct {
 	seconds  int
 	arrivals func(capacity int) []Arrival
 	tenants  []string
+	pools    []string
 }
 
 var contests = []contest{
 	{
 		"large", "a gang that needs 40 % of the cluster, while a stream of small gangs uses 70 %",
-		90, largeAmongSmall, nil,
+		90, largeAmongSmall, nil, nil,
 	},
 	{
 		"tiers", "three priority tiers that are submitted five seconds apart and each request 60 % of the capacity",
-		60, threeTiers, nil,
+		60, threeTiers, nil, nil,
 	},
 	{
 		"tenants", "a tenant reclaims its half of the capacity from a tenant that has borrowed it",
-		60, twoTenants, []string{"borrower", "owner"},
+		60, twoTenants, []string{"borrower", "owner"}, nil,
+	},
+	{
+		"pools", "beside a backlog for one of two node pools, a tenant needs the other pool, and a third one its guarantee",
+		60, twoPools, []string{"backlog", "neighbor", Guaranteed}, []string{"a", "b"},
 	},
 }
 
 const contentionPrefix = "contention/"
+
+// The tenant Guaranteed never lends GuaranteedPercent of the cluster.
+const (
+	Guaranteed        = "guaranteed"
+	GuaranteedPercent = 20
+)
+
+// PoolLabel is the node label that names a pool.
+const PoolLabel = "muster.sh/benchmark-pool"
 
 // contention returns the contention scenarios.
 func contention() []Scenario {
@@ -67,6 +81,9 @@ func (s Scenario) contending() []Arrival {
 
 // Tenants returns the tenants that share the cluster equally. It is empty if the scenario has no per-tenant queues.
 func (s Scenario) Tenants() []string { return s.contested().tenants }
+
+// Pools returns the node pools, which are equally large. It is empty if pods can run on any node.
+func (s Scenario) Pools() []string { return s.contested().pools }
 
 // largeAmongSmall returns one large gang and a stream of four-pod gangs that keeps 70% of the capacity in use. The
 // argument capacity is the number of one-CPU pods that fit in the cluster.
@@ -107,6 +124,17 @@ func twoTenants(capacity int) []Arrival {
 	return append(
 		wave(capacity*5/4, Arrival{Name: "borrower", Tenant: "borrower", Runs: time.Minute}),
 		wave(capacity/2, Arrival{At: 10 * time.Second, Name: "owner", Tenant: "owner", Runs: 30 * time.Second, Awaited: true})...)
+}
+
+// twoPools returns a backlog of twice the capacity of one pool. All of the later gangs fit their tenants' shares.
+func twoPools(capacity int) []Arrival {
+	const runs = 30 * time.Second
+	return slices.Concat(
+		wave(capacity, Arrival{Name: "backlog", Tenant: "backlog", Pool: "a", Runs: runs}),
+		wave(capacity*3/10, Arrival{At: 10 * time.Second, Name: "neighbor", Tenant: "neighbor", Pool: "b", Runs: runs, Awaited: true}),
+		wave(capacity*GuaranteedPercent/100, Arrival{
+			At: 15 * time.Second, Name: Guaranteed, Tenant: Guaranteed, Pool: "a", Runs: runs, Awaited: true,
+		}))
 }
 
 // wave returns enough eight-pod gangs to reach the given number of pods. The argument "like" is the template for each

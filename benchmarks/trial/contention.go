@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/scenario"
@@ -19,7 +21,7 @@ import (
 	"muster.sh/muster/internal/dev/localcluster"
 )
 
-// createQueuesAndClasses creates the PriorityClasses and tenant queues for a contention scenario.
+// createQueuesAndClasses creates the PriorityClasses, tenant queues and node pools for a contention scenario.
 func (m *measured) createQueuesAndClasses(ctx context.Context) error {
 	var objects []*unstructured.Unstructured
 	for name, value := range scenario.Priorities {
@@ -33,14 +35,38 @@ func (m *measured) createQueuesAndClasses(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		part := corev1.ResourceList{}
-		for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
-			one := shape.Resources[name]
-			part[name] = *resource.NewQuantity(one.Value()*int64(m.Scenario.Nodes)/int64(len(names)), one.Format)
+		fraction := func(parts, of int) corev1.ResourceList {
+			amount := corev1.ResourceList{}
+			for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
+				one := shape.Resources[name]
+				amount[name] = *resource.NewQuantity(one.Value()*int64(m.Scenario.Nodes*parts)/int64(of), one.Format)
+			}
+			return amount
 		}
-		objects = append(objects, m.Contender.Tenants(part, names)...)
+		for _, queue := range m.Contender.Tenants(fraction(1, len(names)), names) {
+			if objects = append(objects, queue); queue.GetName() == scenario.Guaranteed {
+				m.Contender.Guarantee(queue, fraction(scenario.GuaranteedPercent, 100))
+			}
+		}
 	}
-	return m.cluster.Apply(ctx, objects...)
+	return errors.Join(m.cluster.Apply(ctx, objects...), m.labelPools(ctx))
+}
+
+// labelPools divides the nodes among the scenario's pools.
+func (m *measured) labelPools(ctx context.Context) error {
+	pools, nodes := m.Scenario.Pools(), m.cluster.Client().CoreV1().Nodes()
+	if len(pools) == 0 {
+		return nil
+	}
+	list, err := nodes.List(ctx, metav1.ListOptions{})
+	for i := 0; err == nil && i < len(list.Items); i++ {
+		patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:%q}}}`, scenario.PoolLabel, pools[i%len(pools)])
+		_, err = nodes.Patch(ctx, list.Items[i].Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	}
+	if err != nil {
+		return fmt.Errorf("label the node pools: %w", err)
+	}
+	return nil
 }
 
 // contend submits each gang at its arrival time, and waits until all gangs have ended or progress stops.
@@ -53,7 +79,8 @@ func (m *measured) contend(ctx context.Context, load *load) error {
 				return err
 			}
 			g := contender.Gang{
-				Namespace: scenario.Namespace, Name: a.Name, Size: a.Size, GPUs: a.GPUs, Runtime: a.Says, Queue: a.Tenant, Priority: a.Priority,
+				Namespace: scenario.Namespace, Name: a.Name, Size: a.Size, GPUs: a.GPUs, Runtime: a.Says,
+				Queue: a.Tenant, Priority: a.Priority, Pool: a.Pool,
 			}
 			return load.submit(coming, g, a.Runs)
 		})

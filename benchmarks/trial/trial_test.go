@@ -141,6 +141,14 @@ func TestASmallContest(t *testing.T) {
 	}
 }
 
+func TestPoolsAndAGuaranteeInASmallContest(t *testing.T) {
+	slowtest.Skip(t)
+	s := scenario.Scenario{Name: "contention/pools", Mode: scenario.Contention, Nodes: 4, Seconds: 6}
+	if c := run(t, s).Contest; c == nil || c.Awaited != 3 || c.Started != 3 {
+		t.Fatalf("got %+v", c)
+	}
+}
+
 // run runs Muster on a scenario and fails the test on any failure or fault.
 func run(t *testing.T, s scenario.Scenario) Result {
 	t.Helper()

@@ -27,7 +27,9 @@ const requestsPerSecond = 300
 func main() {
 	http.HandleFunc("/page", page())
 	http.HandleFunc("/load", load)
-	http.HandleFunc("/burn", burn())
+	busy := burn()
+	http.HandleFunc("/burn", busy)
+	http.HandleFunc("/burn/{yield}", busy)
 	http.HandleFunc("/times", times)
 	log.Fatal((&http.Server{Addr: os.Args[1], ReadHeaderTimeout: time.Minute}).ListenAndServe())
 }
@@ -80,21 +82,41 @@ func load(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintln(w, latencies[len(latencies)/2], latencies[len(latencies)*99/100], len(latencies))
 }
 
-// burn returns a handler that sets the number of busy threads for each CPU.
+// burn returns a handler that sets the number of busy threads for each CPU, and how they yield: see restrict.
 func burn() http.HandlerFunc {
 	var generation atomic.Int64
 	return func(_ http.ResponseWriter, r *http.Request) {
 		threads, _ := strconv.Atoi(r.FormValue("n"))
 		runtime.GOMAXPROCS(max(threads, 1) * runtime.NumCPU()) // Busy threads wait in the kernel's run queue, and not in Go's.
-		own := generation.Add(1)
+		own, how := generation.Add(1), r.PathValue("yield")
 		for range threads * runtime.NumCPU() {
 			go func() {
+				if err := restrict(how); err != nil {
+					log.Fatal(err)
+				}
 				for generation.Load() == own {
 					continue
 				}
 			}()
 		}
 	}
+}
+
+// restrict gives the calling goroutine a thread of its own, with the policy SCHED_IDLE ("idle") or without the first CPU ("cpuset").
+func restrict(how string) error {
+	if how == "" {
+		return nil
+	}
+	runtime.LockOSThread() // The thread ends with the goroutine.
+	if how == "idle" {
+		return unix.SchedSetAttr(0, &unix.SchedAttr{Policy: unix.SCHED_IDLE}, 0)
+	}
+	var cpus unix.CPUSet
+	if err := unix.SchedGetaffinity(0, &cpus); err != nil {
+		return err
+	}
+	cpus.Clear(0)
+	return unix.SchedSetaffinity(0, &cpus)
 }
 
 // times prints the seconds that this process has run and has waited in run queues, and that the machine's CPUs were idle.
