@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 )
 
 const namesIntroduction = `
@@ -17,7 +18,7 @@ This section lists Muster's annotations and labels. The "Set on" column uses the
 - **Gang object:** the object that declares a gang. This is the PodGroup, the driver pod of a Spark application, or the
   pods of a gang that has neither. To set a value on a driver pod, use the Spark property
   ` + "`spark.kubernetes.driver.annotation.NAME` or `spark.kubernetes.driver.label.NAME`" + `.
-- **Any job:** a SparkApplication, a TFJob or a Kubernetes Job.
+- **Any job:** %s.
 
 ### On workloads
 
@@ -65,7 +66,11 @@ func writeNames(s *strings.Builder, dir string) error {
 		}
 	}
 	headings := []string{"Name", "Type", "Set on", "Description"}
-	s.WriteString(namesIntroduction)
+	var kinds []string
+	for _, k := range jobview.Managed {
+		kinds = append(kinds, k.API)
+	}
+	fmt.Fprintf(s, namesIntroduction, "one of the kinds "+strings.Join(kinds, ", "))
 	table(s, headings, workloads)
 	s.WriteString("\n### On a Queue\n\n")
 	table(s, headings, queues)
