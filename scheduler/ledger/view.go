@@ -226,7 +226,9 @@ func (b *Book) Occupants() []cluster.Pod {
 		for _, s := range b.byNode[node] {
 			if s.KeptFor == "" && b.Counts(s) {
 				id := gang.PodID("slot " + strconv.FormatUint(uint64(s.ID), 10))
-				pods = append(pods, cluster.Pod{ID: id, Gang: s.Gang, Node: node, Request: s.Shape.Request, HostPorts: s.Shape.HostPorts, GPUs: s.Shape.GPUs})
+				pods = append(pods, cluster.Pod{
+					ID: id, Gang: s.Gang, Node: node, Request: s.Shape.Request, HostPorts: s.Shape.HostPorts, GPUs: s.Shape.GPUs,
+				})
 			}
 		}
 	}

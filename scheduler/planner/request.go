@@ -130,7 +130,8 @@ func (r Request) Unvetoed() Request {
 func (r Request) Detached() Request {
 	r = r.Unvetoed()
 	return Request{
-		Wants: r.Wants, MinFree: r.MinFree, MinFreeInPool: r.MinFreeInPool, Near: r.Near, NearByRole: r.NearByRole, Quick: true, Unexplained: true,
+		Wants: r.Wants, MinFree: r.MinFree, MinFreeInPool: r.MinFreeInPool, Near: r.Near, NearByRole: r.NearByRole,
+		Quick: true, Unexplained: true,
 	}
 }
 
