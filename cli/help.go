@@ -5,7 +5,24 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
+
+func init() { cobra.AddTemplateFunc("flagUsages", flagUsages) }
+
+// flagUsages lists flags without the suffix [=true|false] that pflag adds to each switch, which would widen every help page.
+func flagUsages(flags *pflag.FlagSet) string {
+	plain := pflag.NewFlagSet("", pflag.ContinueOnError)
+	plain.SortFlags = false
+	flags.VisitAll(func(original *pflag.Flag) {
+		flag := *original
+		if flag.Value.Type() == "bool" {
+			flag.Value = struct{ pflag.Value }{flag.Value} // hides the method IsBoolFlag
+		}
+		plain.AddFlag(&flag)
+	})
+	return plain.FlagUsages()
+}
 
 // addGroup adds commands that the help lists under one title.
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
@@ -22,7 +39,7 @@ func moveGlobalFlags(root *cobra.Command) {
 		Use: "options", Short: "List the flags that every command accepts", Args: cobra.NoArgs,
 		Example: "  muster options", ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprint(cmd.OutOrStdout(), "Every command accepts these flags:\n\n", root.PersistentFlags().FlagUsages())
+			_, err := fmt.Fprint(cmd.OutOrStdout(), "Every command accepts these flags:\n\n", flagUsages(root.PersistentFlags()))
 			return err
 		},
 	})
@@ -33,7 +50,7 @@ func moveGlobalFlags(root *cobra.Command) {
 const flagsTemplate = `
 
 Flags:
-{{.LocalNonPersistentFlags.FlagUsages}}
+{{flagUsages .LocalNonPersistentFlags}}
 {{if .HasAvailableSubCommands}}Use "{{.CommandPath}} [command] --help" for more information about a command.
 {{end}}Use "{{.Root.CommandPath}} options" for the flags of every command, such as --namespace and --context.
 `

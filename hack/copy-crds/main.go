@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// sources lists the modules and directories of the CRDs. MetalLB's version comes from tools/cluster/metallb. Muster's
-// go.mod has an older Gateway API than Traefik needs.
+// sources lists the modules and directories of the CRDs. MetalLB's version comes from tools/cluster/metallb. The
+// Gateway API has the version that Traefik is built for.
 var sources = []struct{ module, from, to string }{
 	{"sigs.k8s.io/gateway-api@v1.5.1", "config/crd/standard", "charts/muster/files/gateway-api"},
 	{"go.universe.tf/metallb", "config/crd/bases", "charts/muster/files/metallb"},

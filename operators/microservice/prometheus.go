@@ -30,7 +30,7 @@ func newPrometheusQuerier(url string, store config.Metrics) (func(context.Contex
 	return func(ctx context.Context, query string) plan.Answer {
 		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 		defer cancel()
-		value, _, err := queryAPI.Query(ctx, query, time.Now())
+		value, _, _, err := queryAPI.Query(ctx, query, time.Now())
 		if err != nil {
 			return plan.Answer{Missing: fmt.Sprintf("no response: %.200s", err)}
 		}

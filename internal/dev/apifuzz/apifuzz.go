@@ -46,8 +46,7 @@ func Run(t *testing.T, server, token string) {
 	} else {
 		arguments = append(arguments, "--phases", "fuzzing", "--max-examples", "3")
 	}
-	run := exec.CommandContext(t.Context(), "python3", arguments...)
-	run.Env = append(os.Environ(), "PYTHONPATH="+installSchemathesis(t), "PYTHONDONTWRITEBYTECODE=1")
+	run := exec.CommandContext(t.Context(), installSchemathesis(t), arguments...)
 	run.Dir = t.TempDir()
 	if err := os.WriteFile(filepath.Join(run.Dir, "schemathesis.toml"), []byte(settings), 0o644); err != nil {
 		t.Fatal(err)
@@ -57,17 +56,18 @@ func Run(t *testing.T, server, token string) {
 	}
 }
 
-// installSchemathesis installs schemathesis on first use and returns its directory.
+// installSchemathesis installs schemathesis on first use and returns the path of its Python.
 func installSchemathesis(t *testing.T) string {
 	t.Helper()
-	dir := filepath.Join(testinstall.PythonFolder(t), "schemathesis-4.32.5")
+	dir := filepath.Join(testinstall.PythonFolder(t), "schemathesis-4.32.5-venv")
+	python := filepath.Join(dir, "bin", "python")
 	list := filepath.Join(t.TempDir(), "versions.txt")
 	if err := os.WriteFile(list, versions, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	testinstall.Once(t, dir, [][]string{{
-		"python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--root-user-action", "ignore",
-		"--upgrade", "--requirement", list, "--target", dir,
-	}})
-	return dir
+	testinstall.Once(t, dir, [][]string{
+		{"python3", "-m", "venv", dir},
+		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--requirement", list},
+	})
+	return python
 }

@@ -13,7 +13,7 @@ import (
 const (
 	// kubernetesVersion is the version that the components in muster-local report. It must match the version of
 	// k8s.io/kubernetes in go.mod.
-	kubernetesVersion = "v1.37.2"
+	kubernetesVersion = "v1.37.3"
 	// ownKubernetes is the minor version of kubernetesVersion.
 	ownKubernetes = "1.37"
 )

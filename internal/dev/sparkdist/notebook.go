@@ -160,7 +160,7 @@ func buildNotebook(ctx context.Context, rootfs, dest string) error {
 	compile := []string{
 		"-m", "compileall", "-q", "--invalidation-mode", "unchecked-hash", "-x", "/tests/", "-s", libraries, "-p", librariesPath, libraries,
 	}
-	if err := run(exec.CommandContext(ctx, "python3", compile...)); err != nil {
+	if err := run(exec.CommandContext(ctx, imagePython(ctx), compile...)); err != nil {
 		return err
 	}
 	passwd, err := readTarFile(rootfs, "etc/passwd")

@@ -16,6 +16,16 @@ import (
 // against the sources, because zip timestamps are too coarse. The packages' tests are not compiled.
 var pythonRecipe = []string{"-m", "compileall", "-q", "-b", "--invalidation-mode", "unchecked-hash", "-x", "/tests/"}
 
+// imagePython returns the command of the host's Python that has the version of the image's Python. Other versions
+// compile modules that the image ignores, so they are only a fallback.
+func imagePython(ctx context.Context) string {
+	const debian = "python3.11"
+	if exec.CommandContext(ctx, debian, "--version").Run() != nil {
+		return "python3"
+	}
+	return debian
+}
+
 // compileLibraries copies the zip files of Spark's Python libraries to the directory dest, and adds compiled modules.
 // Without them, every driver and executor would spend most of a second compiling its imports. The compiled modules help
 // only if the pod runs the same Python version.
@@ -49,7 +59,7 @@ func compileLibrary(ctx context.Context, archive, dest string) error {
 	// Record the paths that the files have in the image, so that tracebacks show those paths.
 	at := sparkHome + "/python/lib/" + filepath.Base(archive)
 	args := slices.Concat(pythonRecipe, []string{"-s", dir, "-p", at, dir})
-	if err := run(exec.CommandContext(ctx, "python3", args...)); err != nil {
+	if err := run(exec.CommandContext(ctx, imagePython(ctx), args...)); err != nil {
 		return err
 	}
 	return writeZip(dest, dir)

@@ -32,7 +32,7 @@ func TestLibrariesAreImportedCompiled(t *testing.T) {
 	if err := compileLibraries(t.Context(), lib, dest); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "python3", "-c", "import pyspark")
+	cmd := exec.CommandContext(t.Context(), imagePython(t.Context()), "-c", "import pyspark")
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(dest, "pyspark.zip"))
 	out, err := cmd.CombinedOutput()
 	if want := filepath.Join(dest, "pyspark.zip", "pyspark", "__init__.pyc"); err != nil || strings.TrimSpace(string(out)) != want {

@@ -14,10 +14,10 @@ type Logging struct {
 	Level  slog.Level
 }
 
-// Add defines the logging flags, with the current field values as defaults. levels is the help text of --log-level.
+// Add defines the logging flags, with the current field values as defaults. levels lists the values of --log-level.
 func (l *Logging) Add(fs *pflag.FlagSet, levels string) {
 	fs.StringVar(&l.Format, "logging-format", l.Format, "text or json")
-	fs.TextVar(&l.Level, "log-level", l.Level, levels)
+	fs.TextVar(&l.Level, "log-level", l.Level, "the lowest `level` to log: "+levels)
 }
 
 // Handler returns a log handler that writes to standard error.

@@ -37,7 +37,7 @@ func (a Access) Store() (*Store, error) {
 func (s *Store) Instant(ctx context.Context, query string, at time.Time) (model.Vector, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	value, _, err := s.api.Query(ctx, query, at)
+	value, _, _, err := s.api.Query(ctx, query, at)
 	vector, _ := value.(model.Vector) // The queries of this package return vectors.
 	return vector, withoutURL(err)
 }
@@ -46,7 +46,7 @@ func (s *Store) Instant(ctx context.Context, query string, at time.Time) (model.
 func (s *Store) Range(ctx context.Context, query string, start, end time.Time, step time.Duration) (model.Matrix, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	value, _, err := s.api.QueryRange(ctx, query, prometheus.Range{Start: start, End: end, Step: step})
+	value, _, _, err := s.api.QueryRange(ctx, query, prometheus.Range{Start: start, End: end, Step: step})
 	matrix, _ := value.(model.Matrix) // A range query always returns a matrix.
 	return matrix, withoutURL(err)
 }

@@ -1,6 +1,6 @@
 module muster.sh/muster/tools/build/monitoring
 
-go 1.26.7
+go 1.27.0
 
 require (
 	github.com/grafana/grafana-foundation-sdk/go v0.0.22

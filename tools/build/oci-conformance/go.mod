@@ -1,6 +1,6 @@
 module muster.sh/muster/tools/build/oci-conformance
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/opencontainers/distribution-spec/conformance
 

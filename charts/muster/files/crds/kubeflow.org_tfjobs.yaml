@@ -3,7 +3,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
-    controller-gen.kubebuilder.io/version: v0.20.0
+    controller-gen.kubebuilder.io/version: v0.23.0
   name: tfjobs.kubeflow.org
 spec:
   group: kubeflow.org
@@ -2080,15 +2080,19 @@ spec:
                               items:
                                 properties:
                                   name:
+                                    minLength: 1
                                     type: string
                                   priority:
                                     format: int32
+                                    maximum: 100000
+                                    minimum: 0
                                     type: integer
                                 required:
                                 - name
                                 - priority
                                 type: object
                                 x-kubernetes-map-type: atomic
+                              maxItems: 10
                               type: array
                               x-kubernetes-list-map-keys:
                               - name

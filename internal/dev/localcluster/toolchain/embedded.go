@@ -55,7 +55,7 @@ func unpack(ctx context.Context) (string, error) {
 
 // embedded returns the embedded files, keyed by their paths in a checkout.
 func embedded() (map[string][]byte, error) {
-	files := map[string][]byte{"go.mod": []byte("module muster.sh/muster\n\ngo 1.26\n")}
+	files := map[string][]byte{"go.mod": []byte("module muster.sh/muster\n\ngo 1.27\n")}
 	add := func(from fs.FS, rename func(string) string) error {
 		return fs.WalkDir(from, ".", func(name string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() {

@@ -94,7 +94,8 @@ function describeFreeCapacity({ items, total, unavailable }: Pool, { key, name, 
 function UsageHistory({ resource, by, children }: { resource: Resource; by: By; children: React.ReactNode }) {
   const load = useQuery(loadQuery(resource.key))
   const since = load.data?.times?.[0]
-  const fullDay = since !== undefined && Date.now() - new Date(since).getTime() > 23 * 3_600_000
+  const now = useNow()
+  const fullDay = since !== undefined && now.getTime() - new Date(since).getTime() > 23 * 3_600_000
   return (
     <>
       <div className="head">
