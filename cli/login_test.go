@@ -25,7 +25,7 @@ type fakeBrowser struct {
 }
 
 func (b *fakeBrowser) Write(text []byte) (int, error) {
-	for _, word := range strings.Fields(string(text)) {
+	for word := range strings.FieldsSeq(string(text)) {
 		if page, err := url.Parse(word); err == nil && page.Host != "" {
 			go b.open(page)
 		}

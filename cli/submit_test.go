@@ -42,14 +42,14 @@ func TestFlagsMakeASparkApplication(t *testing.T) {
 		TypeMeta:   metav1.TypeMeta{APIVersion: "sparkoperator.k8s.io/v1beta2", Kind: "SparkApplication"},
 		ObjectMeta: metav1.ObjectMeta{Name: "pi"},
 		Spec: sparkv1beta2.SparkApplicationSpec{
-			Type: "Java", Mode: "cluster", SparkVersion: "4.0.4", Image: ptr.To("spark:4.0.4"), MainClass: ptr.To("a.B"),
-			MainApplicationFile: ptr.To("local:///app.jar"), Arguments: []string{"--conf", "is the application's", "1000"},
+			Type: "Java", Mode: "cluster", SparkVersion: "4.0.4", Image: new("spark:4.0.4"), MainClass: new("a.B"),
+			MainApplicationFile: new("local:///app.jar"), Arguments: []string{"--conf", "is the application's", "1000"},
 			SparkConf:             map[string]string{"spark.executor.memory": "3g", "spark.ui.port": "2", "spark.a": "b=c"},
 			Deps:                  sparkv1beta2.Dependencies{Jars: []string{"local:///a.jar", "local:///b.jar"}},
-			BatchSchedulerOptions: &sparkv1beta2.BatchSchedulerConfiguration{Queue: ptr.To("research")},
+			BatchSchedulerOptions: &sparkv1beta2.BatchSchedulerConfiguration{Queue: new("research")},
 		},
 	}
-	want.Spec.Driver.Memory, want.Spec.Driver.ServiceAccount = ptr.To("1g"), ptr.To("runs")
+	want.Spec.Driver.Memory, want.Spec.Driver.ServiceAccount = new("1g"), new("runs")
 	want.Spec.Executor.Cores, want.Spec.Executor.Instances = ptr.To[int32](2), ptr.To[int32](4)
 	got, _ := yaml.Marshal(app)
 	if wanted, _ := yaml.Marshal(want); !bytes.Equal(got, wanted) {
@@ -107,7 +107,7 @@ func TestAllFilesAreRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := ""
-			for _, document := range strings.Split(out, "---\n") {
+			for document := range strings.SplitSeq(out, "---\n") {
 				var job struct{ Metadata struct{ Name string } }
 				if err := yaml.Unmarshal([]byte(document), &job); err != nil {
 					t.Fatal(err)

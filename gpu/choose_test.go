@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/internal/host/devices"
@@ -18,7 +17,7 @@ func server() []devices.GPU {
 	for i := range 8 {
 		all = append(all, devices.GPU{
 			GPU:   gpureport.GPU{UUID: id(i), Index: i, NVLinks: map[string]int{id(i ^ 1): 4}},
-			Place: devices.Place{Zone: ptr.To(i / 4)},
+			Place: devices.Place{Zone: new(i / 4)},
 		})
 	}
 	return all

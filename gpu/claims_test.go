@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpuhealth"
@@ -16,7 +15,7 @@ func TestClaimsSelectGPUsAsWithNVIDIAsDriver(t *testing.T) {
 	partitioned.Index, partitioned.Parts[1].Health = 1, gpuhealth.Health{State: gpuhealth.Unhealthy, Reason: "XID 48: an error in memory"}
 	whole := devices.GPU{
 		GPU:   gpureport.GPU{UUID: "GPU-a", Name: "NVIDIA A100-SXM4-40GB", Compute: "8.0", Memory: 40 << 30},
-		Place: devices.Place{PCIRoot: "pci0000:00", Zone: ptr.To(0)},
+		Place: devices.Place{PCIRoot: "pci0000:00", Zone: new(0)},
 	}
 	got := Claimable(&gpureport.Report{Driver: "535.104.05", CUDA: "12.2"}, []devices.GPU{whole, partitioned})
 	if len(got) != 3 || got[0].Name != "gpu-0" || got[0].CDI != "muster.sh/gpu=GPU-a" || got[0].Taints != nil {

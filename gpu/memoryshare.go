@@ -32,7 +32,7 @@ func AllowShares(offered []dra.Device) {
 			continue
 		}
 		whole := resource.NewQuantity(steps*mebibyte, resource.BinarySI)
-		offered[i].AllowMultipleAllocations = ptr.To(true)
+		offered[i].AllowMultipleAllocations = new(true)
 		device.Capacity["memory"] = resourceapi.DeviceCapacity{Value: *whole, RequestPolicy: &resourceapi.CapacityRequestPolicy{
 			Default: whole, ValidRange: &resourceapi.CapacityRequestPolicyRange{Min: step, Max: whole, Step: step},
 		}}

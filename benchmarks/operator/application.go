@@ -34,15 +34,15 @@ const (
 // application returns a SparkApplication with one executor that works for the given time. The application's pods use
 // kube-scheduler, regardless of the operator under test.
 func application(kind string, i int, works time.Duration) *v1beta2.SparkApplication {
-	pod := v1beta2.SparkPodSpec{Cores: ptr.To[int32](1), Memory: ptr.To("512m")}
+	pod := v1beta2.SparkPodSpec{Cores: ptr.To[int32](1), Memory: new("512m")}
 	if kind == kindWaiting {
 		pod.NodeSelector = map[string]string{nowhere: "true"}
 	}
 	return &v1beta2.SparkApplication{
 		ObjectMeta: metav1.ObjectMeta{Namespace: tenant(i), Name: fmt.Sprintf("%s-%04d", kind, i)},
 		Spec: v1beta2.SparkApplicationSpec{
-			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster, SparkVersion: "4.3.0", Image: ptr.To("spark"),
-			MainClass: ptr.To("Main"), MainApplicationFile: ptr.To("local:///main.jar"),
+			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster, SparkVersion: "4.3.0", Image: new("spark"),
+			MainClass: new("Main"), MainApplicationFile: new("local:///main.jar"),
 			RestartPolicy: v1beta2.RestartPolicy{
 				Type: v1beta2.RestartPolicyOnFailure, OnFailureRetries: ptr.To[int32](0), OnFailureRetryInterval: ptr.To[int64](1),
 				// Spark's client times out after ten seconds, which can happen on a machine with few cores. Retries

@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
@@ -83,7 +82,7 @@ func submitKubeconfig(dir string) string { return filepath.Join(dir, "spark-subm
 // elliptic-curve keys of the cluster's client certificates.
 func signIn(ctx context.Context, cluster *localcluster.Cluster, path string) error {
 	request := &authenticationv1.TokenRequest{
-		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: ptr.To(int64((24 * time.Hour).Seconds()))},
+		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64((24 * time.Hour).Seconds()))},
 	}
 	response, err := cluster.Client().CoreV1().ServiceAccounts(metav1.NamespaceDefault).CreateToken(ctx,
 		sparkOperatorName, request, metav1.CreateOptions{})

@@ -42,12 +42,12 @@ type application struct {
 // manifest returns the SparkApplication, which is identical for all stacks. Muster's operator replaces Volcano with
 // Muster's scheduler.
 func (a application) manifest(dist sparkdist.Dist, shared sharedDir) *v1beta2.SparkApplication {
-	pod := v1beta2.SparkPodSpec{Cores: ptr.To[int32](1), Memory: ptr.To("512m")}
+	pod := v1beta2.SparkPodSpec{Cores: ptr.To[int32](1), Memory: new("512m")}
 	spec := v1beta2.SparkApplicationSpec{
 		Type: v1beta2.SparkApplicationTypePython, Mode: v1beta2.DeployModeCluster, SparkVersion: dist.Version, Image: &dist.ImageName,
-		MainApplicationFile: ptr.To("local://" + path.Join(mountPath, programFile)),
+		MainApplicationFile: new("local://" + path.Join(mountPath, programFile)),
 		Arguments:           []string{mountPath, a.name, strconv.Itoa(a.tasks), strconv.Itoa(taskSize)},
-		BatchScheduler:      ptr.To("volcano"),
+		BatchScheduler:      new("volcano"),
 		Driver:              v1beta2.DriverSpec{SparkPodSpec: pod},
 		Executor:            v1beta2.ExecutorSpec{SparkPodSpec: pod, Instances: ptr.To[int32](1)},
 		SparkConf: map[string]string{
@@ -70,7 +70,7 @@ func (a application) manifest(dist sparkdist.Dist, shared sharedDir) *v1beta2.Sp
 	}
 	if a.tasks > 1 {
 		spec.DynamicAllocation = &v1beta2.DynamicAllocation{
-			Enabled: true, MinExecutors: ptr.To[int32](1), MaxExecutors: ptr.To(int32(a.tasks)), ShuffleTrackingEnabled: ptr.To(true),
+			Enabled: true, MinExecutors: ptr.To[int32](1), MaxExecutors: new(int32(a.tasks)), ShuffleTrackingEnabled: new(true),
 		}
 	}
 	return &v1beta2.SparkApplication{ObjectMeta: metav1.ObjectMeta{Namespace: sparksubmit.Namespace, Name: a.name}, Spec: spec}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"flag"
+	"maps"
 	"os"
 	"reflect"
 	"slices"
@@ -124,9 +125,7 @@ func configuration(t reflect.Type) valueSchema {
 			continue
 		}
 		inline, _ := configuration(field.Type)["properties"].(map[string]any)
-		for name, value := range inline {
-			values[name] = value
-		}
+		maps.Copy(values, inline)
 	}
 	return object(values)
 }

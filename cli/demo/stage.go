@@ -123,18 +123,18 @@ func (s *stage) objects() ([]client.Object, error) {
 // application returns a SparkApplication that also meets the restricted Pod Security level.
 func (s *stage) application(app demo.Application) *sparkv1beta2.SparkApplication {
 	pod := sparkv1beta2.SparkPodSpec{
-		Cores: ptr.To[int32](1), Memory: &app.Heap, ServiceAccount: ptr.To(account),
+		Cores: ptr.To[int32](1), Memory: &app.Heap, ServiceAccount: new(account),
 		PodSecurityContext: &corev1.PodSecurityContext{
-			RunAsNonRoot: ptr.To(true), RunAsUser: ptr.To[int64](sparkUID),
+			RunAsNonRoot: new(true), RunAsUser: ptr.To[int64](sparkUID),
 			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 		},
 		SecurityContext: &corev1.SecurityContext{
-			AllowPrivilegeEscalation: ptr.To(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+			AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 		},
 	}
 	driver := pod
 	driver.ConfigMaps = []sparkv1beta2.NamePath{{Name: program, Path: programDir}}
-	javaOptions := ptr.To("-XX:TieredStopAtLevel=1 -XX:+UseSerialGC") // Short jobs finish sooner with these options.
+	javaOptions := new("-XX:TieredStopAtLevel=1 -XX:+UseSerialGC") // Short jobs finish sooner with these options.
 	return &sparkv1beta2.SparkApplication{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.name, Name: app.Name},
 		Spec: sparkv1beta2.SparkApplicationSpec{
@@ -147,9 +147,9 @@ func (s *stage) application(app demo.Application) *sparkv1beta2.SparkApplication
 			SparkConf: map[string]string{
 				"spark.scheduler.minRegisteredResourcesRatio": "1", "spark.scheduler.maxRegisteredResourcesWaitingTime": "180s",
 			},
-			Driver: sparkv1beta2.DriverSpec{SparkPodSpec: driver, CoreRequest: ptr.To(app.DriverCPU.String()), JavaOptions: javaOptions},
+			Driver: sparkv1beta2.DriverSpec{SparkPodSpec: driver, CoreRequest: new(app.DriverCPU.String()), JavaOptions: javaOptions},
 			Executor: sparkv1beta2.ExecutorSpec{
-				SparkPodSpec: pod, Instances: ptr.To(int32(app.Executors)), CoreRequest: ptr.To(app.ExecutorCPU.String()), JavaOptions: javaOptions,
+				SparkPodSpec: pod, Instances: new(int32(app.Executors)), CoreRequest: new(app.ExecutorCPU.String()), JavaOptions: javaOptions,
 			},
 		},
 	}

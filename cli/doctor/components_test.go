@@ -153,7 +153,7 @@ func TestNodeDaemons(t *testing.T) {
 		"GPUs that only a DRA driver offers": {func(w *world) {
 			w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = nil
 			w.kube = append(w.kube, &resourcev1.ResourceSlice{
-				Spec: resourcev1.ResourceSliceSpec{NodeName: ptr.To("g1"), Devices: []resourcev1.Device{{Name: "gpu-0"}}},
+				Spec: resourcev1.ResourceSliceSpec{NodeName: new("g1"), Devices: []resourcev1.Device{{Name: "gpu-0"}}},
 			})
 		}, nil},
 		"only shared GPUs": {func(w *world) {
@@ -246,10 +246,10 @@ func TestStorage(t *testing.T) {
 		}},
 		"the claim of a disabled component": {func(w *world) { w.addPendingClaim(chartMeta("api"), nil) },
 			[]string{"Warning Storage: Claim muster/r-api has no volume, and no component uses it any more. Fix: kubectl -n muster delete pvc"}},
-		"a misspelled class": {func(w *world) { w.addPendingClaim(disk, ptr.To("fats")) },
+		"a misspelled class": {func(w *world) { w.addPendingClaim(disk, new("fats")) },
 			[]string{"Fault Storage: StorageClass fats does not exist, so these claims get no volume: nlp/disk."}},
 		"a class that waits for a pod": {func(w *world) {
-			w.addPendingClaim(disk, ptr.To("fast"))
+			w.addPendingClaim(disk, new("fast"))
 			w.kube = append(w.kube, &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}})
 		}, nil},
 		"permissions in one namespace": {func(w *world) { w.addPendingClaim(disk, nil); w.hidden = "persistentvolumeclaims" },
@@ -282,7 +282,7 @@ func TestGateways(t *testing.T) {
 
 func TestIngress(t *testing.T) {
 	ingress := &networkingv1.Ingress{ObjectMeta: chartMeta("api"), Spec: networkingv1.IngressSpec{
-		IngressClassName: ptr.To("nginx"), TLS: []networkingv1.IngressTLS{{SecretName: "tls"}},
+		IngressClassName: new("nginx"), TLS: []networkingv1.IngressTLS{{SecretName: "tls"}},
 	}}
 	class := &networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "nginx"}}
 	secret := metav1.ObjectMeta{Namespace: "muster", Name: "tls"}
@@ -311,7 +311,7 @@ func TestABlockedAggregatedAPINamesItsPort(t *testing.T) {
 	labels := map[string]string{discoveryv1.LabelServiceName: "muster-scheduler"}
 	w.kube = append(w.kube, &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "muster", Name: "s", Labels: labels},
-		Ports:      []discoveryv1.EndpointPort{{Name: ptr.To("https"), Port: ptr.To[int32](9443)}},
+		Ports:      []discoveryv1.EndpointPort{{Name: new("https"), Port: ptr.To[int32](9443)}},
 	})
 	w.expect(t, []string{"Fault Visibility: " + unreachable + ": timeout Fix: The likely cause is a firewall or a NetworkPolicy. " +
 		"Allow the control plane to reach TCP port 9443"}, "Visibility")

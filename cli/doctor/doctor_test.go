@@ -27,7 +27,6 @@ import (
 	fakedynamic "k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	visibility "muster.sh/muster/api/visibility/v1alpha1"
@@ -90,7 +89,7 @@ func deployment(namespace, name, image string) *appsv1.Deployment {
 	return &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		Spec: appsv1.DeploymentSpec{
-			Replicas: ptr.To(int32(1)),
+			Replicas: new(int32(1)),
 			Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: image}}}},
 		},
 		Status: appsv1.DeploymentStatus{ReadyReplicas: 1},
@@ -99,7 +98,7 @@ func deployment(namespace, name, image string) *appsv1.Deployment {
 
 func lease(namespace, name string, age time.Duration) *coordinationv1.Lease {
 	return &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: coordinationv1.LeaseSpec{
-		HolderIdentity: ptr.To("a"), LeaseDurationSeconds: ptr.To(int32(15)), RenewTime: &metav1.MicroTime{Time: time.Now().Add(-age)},
+		HolderIdentity: new("a"), LeaseDurationSeconds: new(int32(15)), RenewTime: &metav1.MicroTime{Time: time.Now().Add(-age)},
 	}}
 }
 
@@ -280,10 +279,10 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 		}, []string{"Fault Scheduler: 0 of 1 replicas of muster/r-scheduler are ready: ImagePullBackOff."}},
 		"a stuck update": {func(w *world) { w.schedulers.Status.Replicas = 2 },
 			[]string{"Warning Scheduler: The update of muster/r-scheduler has not finished"}},
-		"a standby is missing": {func(w *world) { w.schedulers.Spec.Replicas = ptr.To(int32(2)) },
+		"a standby is missing": {func(w *world) { w.schedulers.Spec.Replicas = new(int32(2)) },
 			[]string{"Warning Scheduler: 1 of 2 replicas"}},
 		"the leader of the operators is not ready": {func(w *world) {
-			w.operators.Spec.Replicas = ptr.To(int32(2))
+			w.operators.Spec.Replicas = new(int32(2))
 			w.kube = append(w.kube, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "muster", Name: "a"}})
 		}, []string{"Fault Operators: The leader of muster/r-operators, pod a, is not ready"}},
 		"a notebook that cannot be decoded": {func(w *world) { w.objects = append(w.objects, notebook("1d", 0)) },
@@ -313,7 +312,7 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 			"Warning LoadBalancers", "Warning Ingress", "Warning Monitoring"}},
 		"no replica of the job API runs": {func(w *world) { w.install("api", "").Status.ReadyReplicas = 0 },
 			[]string{"Fault JobAPI: 0 of 1 replicas of muster/r-api are ready"}},
-		"the operators are off": {func(w *world) { w.operators.Spec.Replicas = ptr.To(int32(0)) },
+		"the operators are off": {func(w *world) { w.operators.Spec.Replicas = new(int32(0)) },
 			[]string{"Fault Operators: Deployment muster/r-operators is scaled to 0"}},
 		"a permission for notebooks is missing": {func(w *world) { w.denied = "notebooks" }, []string{"Fault Rights: muster/r-operators lacks"}},
 		"a permission is missing": {func(w *world) { w.denied = "tfjobs" },
@@ -342,7 +341,7 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 			hook := deployment("spark", "webhook", "ghcr.io/kubeflow/spark-operator/controller:2.4.0")
 			hook.Labels = map[string]string{"app.kubernetes.io/component": "webhook"}
 			stopped := deployment("old", "spark-operator", "spark-operator:1")
-			stopped.Spec.Replicas = ptr.To(int32(0))
+			stopped.Spec.Replicas = new(int32(0))
 			w.kube = append(w.kube, hook, stopped, deployment("spark", "controller", "registry.example.com:5000/spark-operator/controller@sha256:0"),
 				deployment("kubeflow", "training-operator", "kubeflow/training-operator:v1"))
 		}, []string{"Fault OtherOperators: Kubeflow's training operator (Deployment kubeflow/training-operator) runs each TFJob", "Fault OtherOperators: Kubeflow's spark-operator (Deployment spark/controller)"}},

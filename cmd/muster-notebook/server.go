@@ -15,8 +15,7 @@ func newServer() *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
-		var code notebook.Exit
-		if errors.As(err, &code) {
+		if code, ok := errors.AsType[notebook.Exit](err); ok {
 			os.Exit(int(code))
 		}
 		return err

@@ -29,16 +29,14 @@ func Generate(count int) []Flight {
 			year: 2013, month: int(1 + at(1, 12)), day: int(1 + at(2, 28)), hour: int(5 + at(3, 18)),
 			carrier: carriers[at(4, int64(len(carriers)))], tailnum: "N" + strconv.FormatInt(100+at(5, 900), 10),
 			origin: origins[at(6, int64(len(origins)))], dest: destinations[to],
-			distance: known(200 + 190*to),
+			distance: new(200 + 190*to),
 		}
 		if at(8, 40) > 0 { // The other flights are cancelled.
 			late := at(9, 90) - 20
-			f.depTime, f.depDelay = known(int64(f.hour)*100), known(late)
-			f.arrDelay, f.airTime = known(late+at(10, 30)-15), known(30+25*to+at(11, 20))
+			f.depTime, f.depDelay = new(int64(f.hour)*100), new(late)
+			f.arrDelay, f.airTime = new(late+at(10, 30)-15), new(30+25*to+at(11, 20))
 		}
 		all[i] = f
 	}
 	return all
 }
-
-func known(n int64) *int64 { return &n }

@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
@@ -143,6 +142,6 @@ func (o *Options) setGracePeriod(spec *v1alpha1.MicroserviceSpec) error {
 	if period > time.Hour || period%time.Second != 0 {
 		return fmt.Errorf("grace-period %.40q: use whole seconds up to 1h, such as 90s", o.GracePeriod)
 	}
-	spec.TerminationGracePeriodSeconds = ptr.To(int64(period.Seconds()))
+	spec.TerminationGracePeriodSeconds = new(int64(period.Seconds()))
 	return nil
 }

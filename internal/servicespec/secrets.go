@@ -52,7 +52,7 @@ func (s *secrets) set(ctx context.Context, ms *v1alpha1.Microservice, create boo
 					Namespace: ms.Namespace, Name: ms.Name + "-" + rand.String(suffixLength),
 					Labels: map[string]string{v1alpha1.MicroserviceLabel: ms.Name},
 				},
-				Data: map[string][]byte{secretKey: []byte(s.values[name])}, Immutable: ptr.To(true),
+				Data: map[string][]byte{secretKey: []byte(s.values[name])}, Immutable: new(true),
 			}
 			if create {
 				if err := s.objects.Create(ctx, secret); err != nil {

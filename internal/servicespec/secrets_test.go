@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -20,7 +19,7 @@ func TestAValueIsComparedOnlyWithTheServicesOwnSecrets(t *testing.T) {
 	for owner, wantReused := range map[string]bool{"shop": true, "other": false, "": false} {
 		secret := &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "db", Labels: map[string]string{v1alpha1.MicroserviceLabel: owner}},
-			Data:       map[string][]byte{"password": []byte("right")}, Immutable: ptr.To(true),
+			Data:       map[string][]byte{"password": []byte("right")}, Immutable: new(true),
 		}
 		ms := &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "shop"}}
 		o := &Options{Image: "shop:1", EnvSecret: []string{"A=db/password"}, Secrets: map[string]string{"A": "right"}}

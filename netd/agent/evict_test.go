@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/tools/cache"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/host/devices"
@@ -59,7 +58,7 @@ func TestPodsAreEvictedOnlyIfAllowed(t *testing.T) {
 	must(t, err)
 	profile := &v1alpha1.NetworkProfile{ObjectMeta: metav1.ObjectMeta{Name: "ports"}, Spec: v1alpha1.NetworkProfileSpec{
 		Mode: v1alpha1.EnforceNetwork, Devices: v1alpha1.NetworkDevices{Names: []string{"ens1"}},
-		Settings: v1alpha1.NetworkSettings{VirtualFunctions: &v1alpha1.NetworkFunctions{Number: ptr.To(intstr.FromInt32(4))}},
+		Settings: v1alpha1.NetworkSettings{VirtualFunctions: &v1alpha1.NetworkFunctions{Number: new(intstr.FromInt32(4))}},
 	}}
 	store := cache.NewStore(cache.MetaNamespaceKeyFunc)
 	must(t, store.Add(toUnstructured(profile, "NetworkProfile")))

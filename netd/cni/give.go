@@ -180,7 +180,7 @@ func (h *Host) configure(ctx context.Context, f *function, r *Record, n *Network
 		}
 		ipamResult.Interfaces = given.Interfaces
 		for _, address := range ipamResult.IPs {
-			address.Interface = result.Int(0)
+			address.Interface = new(0)
 		}
 		given = ipamResult
 		if f.name != "" {

@@ -127,7 +127,7 @@ func (p *plugin) addAll(ctx context.Context, n *Network, to target) (*result.Res
 			return nil, fmt.Errorf("%s: %w", a.Interface, err)
 		}
 		for _, address := range attached.IPs {
-			address.Interface = result.Int(len(given.Interfaces))
+			address.Interface = new(len(given.Interfaces))
 			given.IPs = append(given.IPs, address)
 		}
 		given.Interfaces = append(given.Interfaces, attached.Interfaces...)

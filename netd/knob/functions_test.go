@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/netd/device"
@@ -42,9 +41,9 @@ func wanted(number any, driver string) *v1alpha1.NetworkSettings {
 	f := &v1alpha1.NetworkFunctions{Driver: driver}
 	switch n := number.(type) {
 	case int:
-		f.Number = ptr.To(intstr.FromInt32(int32(n)))
+		f.Number = new(intstr.FromInt32(int32(n)))
 	case string:
-		f.Number = ptr.To(intstr.FromString(n))
+		f.Number = new(intstr.FromString(n))
 	}
 	return &v1alpha1.NetworkSettings{VirtualFunctions: f}
 }

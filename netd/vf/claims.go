@@ -6,7 +6,6 @@ import (
 
 	resourceapi "k8s.io/api/resource/v1"
 	"k8s.io/dynamic-resource-allocation/deviceattribute"
-	"k8s.io/utils/ptr"
 	cdi "tags.cncf.io/container-device-interface/specs-go"
 
 	"muster.sh/muster/internal/host/dra"
@@ -72,11 +71,11 @@ func (f *Functions) Claimable() []dra.Device {
 			deviceattribute.StandardDeviceAttributePCIBusID: m.PCIAddress, deviceattribute.StandardDeviceAttributePCIeRoot: m.PCIRoot,
 		} {
 			if text != "" && len(text) <= resourceapi.DeviceAttributeMaxValueLength {
-				attrs[name] = resourceapi.DeviceAttribute{StringValue: ptr.To(text)}
+				attrs[name] = resourceapi.DeviceAttribute{StringValue: new(text)}
 			}
 		}
 		if m.Zone != nil {
-			attrs[deviceattribute.StandardDeviceAttributeNUMANode] = resourceapi.DeviceAttribute{IntValue: ptr.To(int64(*m.Zone))}
+			attrs[deviceattribute.StandardDeviceAttributeNUMANode] = resourceapi.DeviceAttribute{IntValue: new(int64(*m.Zone))}
 		}
 		device := dra.Device{
 			CDI:    networks.DeviceKind + "=" + m.PCIAddress,

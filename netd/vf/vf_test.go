@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/yaml"
 
@@ -22,10 +21,10 @@ import (
 // userspace driver, and one Mellanox port with two RDMA functions. Function 1 of the first port is in a pod.
 func server() *devices.Inventory {
 	port := func(name, address, vendor, product, driver string, zone, functions int) devices.NIC {
-		nic := devices.NIC{Place: devices.Place{PCIAddress: address, Zone: ptr.To(zone)}, Name: name, Vendor: vendor, Product: "1572", Link: "ether"}
+		nic := devices.NIC{Place: devices.Place{PCIAddress: address, Zone: new(zone)}, Name: name, Vendor: vendor, Product: "1572", Link: "ether"}
 		for i := range functions {
 			nic.VFs = append(nic.VFs, devices.NIC{
-				Place: devices.Place{PCIAddress: fmt.Sprintf("%s10.%d", address[:8], i), Zone: ptr.To(zone)},
+				Place: devices.Place{PCIAddress: fmt.Sprintf("%s10.%d", address[:8], i), Zone: new(zone)},
 				Name:  fmt.Sprint(name, "v", i), Vendor: vendor, Product: product, Driver: driver, Link: "ether",
 			})
 		}
@@ -218,7 +217,7 @@ func TestFunctionsThatGoTogetherArePreferred(t *testing.T) {
 
 func long(text string) []string {
 	var ids []string
-	for _, id := range strings.Fields(text) {
+	for id := range strings.FieldsSeq(text) {
 		ids = append(ids, "0000:"+id)
 	}
 	return ids

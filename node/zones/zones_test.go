@@ -14,7 +14,6 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	config "k8s.io/kubelet/config/v1beta1"
 	podresources "k8s.io/kubelet/pkg/apis/podresources/v1"
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/internal/host/devices"
@@ -102,8 +101,8 @@ func TestZonesListUnhealthyGPUs(t *testing.T) {
 	machine, gives := server()
 	failed := gpuhealth.Health{State: gpuhealth.Unhealthy, Reason: "XID 79: it has fallen off the bus"}
 	machine.GPUs = []devices.GPU{
-		{GPU: gpureport.GPU{UUID: "a", Health: failed}, Place: devices.Place{Zone: ptr.To(1)}}, {GPU: gpureport.GPU{UUID: "b", Health: failed}},
-		{GPU: gpureport.GPU{UUID: "c", Parts: []gpureport.Part{{UUID: "c1", Health: failed}, {UUID: "c2"}}}, Place: devices.Place{Zone: ptr.To(1)}},
+		{GPU: gpureport.GPU{UUID: "a", Health: failed}, Place: devices.Place{Zone: new(1)}}, {GPU: gpureport.GPU{UUID: "b", Health: failed}},
+		{GPU: gpureport.GPU{UUID: "c", Parts: []gpureport.Part{{UUID: "c1", Health: failed}, {UUID: "c2"}}}, Place: devices.Place{Zone: new(1)}},
 	}
 	nrt := Topology("n", machine, &config.KubeletConfiguration{}, kubelet.Holdings{Allocatable: gives})
 	unhealthyAttribute := func(list v1alpha2.AttributeList) string {

@@ -40,8 +40,7 @@ func (a *API) channels(ctx context.Context, r *ChannelsRequest) (*huma.StreamRes
 		request, w := humachi.Unwrap(c)
 		token, _ := splitToken(request.RequestURI)
 		if token != "" {
-			var p *problem.Problem
-			if errors.As(a.awaitReady(c.Context(), k), &p) {
+			if p, ok := errors.AsType[*problem.Problem](a.awaitReady(c.Context(), k)); ok {
 				a.Refuse(w, request, p)
 				return
 			}

@@ -91,7 +91,7 @@ func (a *API) manifest(o *kernelRequest, caller *auth.Caller) ([]byte, error) {
 					OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}},
 				// The agent exits with code 1 after a permanent error, so the Job must fail without a retry.
 				{Action: batchv1.PodFailurePolicyActionFailJob,
-					OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{ContainerName: ptr.To(container),
+					OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{ContainerName: new(container),
 						Operator: batchv1.PodFailurePolicyOnExitCodesOpIn, Values: []int32{1}}},
 			}},
 		},
@@ -136,7 +136,7 @@ func (a *API) template(o *kernelRequest, caller *auth.Caller) (*corev1.PodTempla
 			Volumes:       []corev1.Volume{{Name: tools, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
 			InitContainers: []corev1.Container{{
 				Name: tools, Image: a.Image, Command: []string{tools, "install", toolsDir}, VolumeMounts: []corev1.VolumeMount{mount},
-				SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: ptr.To(false),
+				SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false),
 					Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
 			}},
 			Containers: []corev1.Container{{

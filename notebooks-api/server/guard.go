@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -146,9 +147,7 @@ func Refuse(w http.ResponseWriter, err error) {
 	if !errors.As(err, &p) {
 		p = problem.New(http.StatusInternalServerError, "internal server error", "Try again.")
 	}
-	for name, values := range p.GetHeaders() {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), p.GetHeaders())
 	if r, ok := w.(*recorder); ok && r.refuse != nil {
 		r.refuse(p)
 		return

@@ -86,8 +86,7 @@ func (s *session) run(ctx context.Context, ended func(reason *problem.Problem)) 
 
 // close sends the client the reason why the session has ended, and closes the socket.
 func (s *session) close(reason error) {
-	var p *problem.Problem
-	if errors.As(reason, &p) {
+	if p, ok := errors.AsType[*problem.Problem](reason); ok {
 		_ = s.notify(notice{p.Code, p.Title, p.Detail}) // The client may have disconnected.
 	}
 	_ = s.socket.Close(websocket.StatusNormalClosure, "")

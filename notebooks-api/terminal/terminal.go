@@ -226,8 +226,7 @@ func (a *API) reserve(owner string) (release func(), err error) {
 
 // statusOf returns the HTTP status of an error.
 func statusOf(err error) int {
-	var p *problem.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		return p.Status
 	}
 	return http.StatusInternalServerError

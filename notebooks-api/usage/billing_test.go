@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -223,7 +222,7 @@ func claimPod(age time.Duration) *corev1.Pod {
 	p := pod(uuid.NewString(), "team-a", nil)
 	p.CreationTimestamp = metav1.NewTime(time.Now().Add(-age))
 	p.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1")}
-	p.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "devices", ResourceClaimName: ptr.To("devices")}}
+	p.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "devices", ResourceClaimName: new("devices")}}
 	return p
 }
 

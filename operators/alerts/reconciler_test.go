@@ -24,7 +24,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -170,7 +169,7 @@ func (g *rig) create(namespace, name string, change func(*v1alpha1.AlertRuleSpec
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: namespace, Name: name, UID: types.UID(namespace + name), CreationTimestamp: metav1.NewTime(time.Now().Add(-time.Hour)),
 		},
-		Spec: v1alpha1.AlertRuleSpec{Metric: "memory", Threshold: ptr.To(intstr.FromString("50%"))},
+		Spec: v1alpha1.AlertRuleSpec{Metric: "memory", Threshold: new(intstr.FromString("50%"))},
 	}
 	if change != nil {
 		change(&ar.Spec)
@@ -389,7 +388,7 @@ func TestTheWebhookChecksEachAlert(t *testing.T) {
 
 func TestSilencesFollowTheRules(t *testing.T) {
 	runRig(t, nil, func(g *rig) {
-		g.create("a", "rule", func(s *v1alpha1.AlertRuleSpec) { s.SilencedUntil = ptr.To(metav1.NewTime(time.Now().Add(time.Hour))) })
+		g.create("a", "rule", func(s *v1alpha1.AlertRuleSpec) { s.SilencedUntil = new(metav1.NewTime(time.Now().Add(time.Hour))) })
 		want := []matcher{{Name: "alertname", Value: ruleAlert}, {Name: "namespace", Value: "a"}, {Name: "rule", Value: "rule"}}
 		for range 2 {
 			g.silences = []silence{{ID: "maintenance", CreatedBy: "admin"}}

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -111,9 +112,7 @@ func TestTimeLimitOfExternalKinds(t *testing.T) {
 	eachRecording(t, func(t *testing.T, k *jobview.Kind, load func() recording) {
 		rec := load()
 		rec.Job.SetAnnotations(map[string]string{v1alpha1.TimeLimitAnnotation: "10m"})
-		for field, value := range running[k] {
-			rec.Job.Object["status"].(map[string]any)[field] = value
-		}
+		maps.Copy(rec.Job.Object["status"].(map[string]any), running[k])
 		began := rec.Pod.CreationTimestamp.Add(time.Hour)
 		rec.Pod.Status = corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &metav1.Time{Time: began}}
 		r, read := reconcilerFor(t, k, rec.Job, rec.Pod)

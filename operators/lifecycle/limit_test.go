@@ -36,7 +36,7 @@ func TestATimeLimitCountsFromTheFirstPod(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				now.Deadline, job.Annotations[v1alpha1.TimeLimitStateAnnotation] = ptr.To(step.state.Deadline), string(text)
+				now.Deadline, job.Annotations[v1alpha1.TimeLimitStateAnnotation] = new(step.state.Deadline), string(text)
 			}
 		}
 		for at := range rapid.IntRange(10, 60).Draw(t, "seconds") {

@@ -26,7 +26,7 @@ func TestMaxWait(t *testing.T) {
 		return a
 	}
 	job := func(suspended bool, since time.Duration, ready int32) *batchv1.Job {
-		return &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Suspend: &suspended}, Status: batchv1.JobStatus{StartTime: &metav1.Time{Time: made.Add(since)}, Ready: ptr.To(ready)}}
+		return &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Suspend: &suspended}, Status: batchv1.JobStatus{StartTime: &metav1.Time{Time: made.Add(since)}, Ready: new(ready)}}
 	}
 	resumed := job(true, 0, 0)
 	state := after.State{Resumed: made.Add(time.Hour)}

@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -106,7 +105,7 @@ func TestNotificationHasTheCauseFromThePods(t *testing.T) {
 // If an ID changed, an upgrade would send the notification of an ended job again.
 func TestNotificationIDsAreStable(t *testing.T) {
 	cancelled := ended()
-	cancelled.Status.Conditions, cancelled.Spec.Suspend = nil, ptr.To(true)
+	cancelled.Status.Conditions, cancelled.Spec.Suspend = nil, new(true)
 	cancelled.Annotations[v1alpha1.CancelledByAnnotation] = "ann"
 	for want, job := range map[string]*batchv1.Job{"e5b94ad197c97ab5dd65da3dd26b8e45": ended(), "8e93f24ea6ff051acd7b1102df07da65": cancelled} {
 		if got := notificationOf(jobview.BatchJob, job); got.Notification != want {

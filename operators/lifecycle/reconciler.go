@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -263,8 +264,8 @@ func unlessStale(err error) error {
 
 // nested returns a merge patch that sets the field at path to value.
 func nested(path []string, value any) map[string]any {
-	for i := len(path) - 1; i >= 0; i-- {
-		value = map[string]any{path[i]: value}
+	for _, p := range slices.Backward(path) {
+		value = map[string]any{p: value}
 	}
 	return value.(map[string]any)
 }

@@ -79,7 +79,7 @@ func TestStartTimeout(t *testing.T) {
 		return j
 	}
 	ofJobSet := job("", "default")
-	ofJobSet.OwnerReferences = []metav1.OwnerReference{{Kind: "JobSet", Controller: ptr.To(true)}}
+	ofJobSet.OwnerReferences = []metav1.OwnerReference{{Kind: "JobSet", Controller: new(true)}}
 	tf := &kubeflow.TFJob{ObjectMeta: meta(""), Status: kubeflow.JobStatus{
 		StartTime: started, ReplicaStatuses: map[kubeflow.ReplicaType]*kubeflow.ReplicaStatus{"PS": {Active: 1}},
 	}}

@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -221,9 +220,9 @@ func TestACorrectedStorageClassNamesTheFix(t *testing.T) {
 	for phase, hindered := range map[corev1.PersistentVolumeClaimPhase]bool{corev1.ClaimPending: true, corev1.ClaimBound: false} {
 		claim := &corev1.PersistentVolumeClaim{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-disk"},
-			Spec:       corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("fsat")}, Status: corev1.PersistentVolumeClaimStatus{Phase: phase},
+			Spec:       corev1.PersistentVolumeClaimSpec{StorageClassName: new("fsat")}, Status: corev1.PersistentVolumeClaimStatus{Phase: phase},
 		}
-		r := newRig(t, interceptor.Funcs{}, v1alpha1.LightVMSpec{Image: "m:1", Disk: v1alpha1.LightVMDisk{StorageClassName: ptr.To("fast")}}, claim)
+		r := newRig(t, interceptor.Funcs{}, v1alpha1.LightVMSpec{Image: "m:1", Disk: v1alpha1.LightVMDisk{StorageClassName: new("fast")}}, claim)
 		if s := r.settle().Status; strings.Contains(s.Message, "kubectl delete pvc t1-disk") != hindered || r.has(&corev1.Pod{}, "t1-vm") == hindered {
 			t.Errorf("with a claim in phase %s: got %+v", phase, s)
 		}

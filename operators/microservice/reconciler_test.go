@@ -180,7 +180,7 @@ func TestRefusedSpecCreatesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := fullSpec()
-			spec.Files = []v1alpha1.MicroserviceFile{{Path: "/etc/a", Content: ptr.To("a")}}
+			spec.Files = []v1alpha1.MicroserviceFile{{Path: "/etc/a", Content: new("a")}}
 			if tc.message == "spec.loadBalancer" {
 				spec.LoadBalancer = &v1alpha1.MicroserviceLoadBalancer{}
 			}

@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -29,7 +28,7 @@ func TestAVolumeThatFillsTheQuotaIsUsedAgain(t *testing.T) {
 	}}
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "disk"}}
 	leaving := claim.DeepCopy()
-	leaving.DeletionTimestamp, leaving.Finalizers = ptr.To(metav1.Now()), []string{"kubernetes.io/pvc-protection"}
+	leaving.DeletionTimestamp, leaving.Finalizers = new(metav1.Now()), []string{"kubernetes.io/pvc-protection"}
 	for message, existing := range map[string][]client.Object{"": {claim}, "waiting for ResourceQuota team": nil, "to finish terminating": {leaving}} {
 		c := fake.NewClientBuilder().WithObjects(existing...).WithInterceptorFuncs(full).Build()
 		err := onepod.ProvideVolume(t.Context(), c, claim.DeepCopy())
@@ -43,7 +42,7 @@ func TestTaken(t *testing.T) {
 	kind := onepod.Kind{Name: "LightVM", Label: "vm"}
 	owner := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1", UID: "new"}}
 	by := func(uid types.UID) []metav1.OwnerReference {
-		return []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "t1", UID: uid, Controller: ptr.To(true)}}
+		return []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "t1", UID: uid, Controller: new(true)}}
 	}
 	for name, tc := range map[string]struct {
 		labels  map[string]string
@@ -74,7 +73,7 @@ func TestAClaimWithoutAStorageClassNamesTheCause(t *testing.T) {
 		"no class":                         {time.Hour, nil, corev1.ClaimPending, cause.VolumeUnavailable},
 		"an existing volume may be bound":  {-time.Hour, nil, corev1.ClaimPending, cause.Waiting},
 		"an existing volume is bound":      {time.Hour, nil, corev1.ClaimBound, ""},
-		"its class waits for the consumer": {time.Hour, ptr.To("standard"), corev1.ClaimPending, ""},
+		"its class waits for the consumer": {time.Hour, new("standard"), corev1.ClaimPending, ""},
 	} {
 		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "disk"}}
 		stored := claim.DeepCopy()

@@ -36,7 +36,7 @@ func newFixture(t *testing.T, objects ...client.Object) *fixture {
 	f := &fixture{t: t, time: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), admit: func(*corev1.Pod) error { return nil }}
 	scheme := runtime.NewScheme()
 	f.must(errors.Join(corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)))
-	for _, name := range strings.Fields("a b c d e") {
+	for name := range strings.FieldsSeq("a b c d e") {
 		objects = append(objects, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}})
 	}
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.ImagePull{}).

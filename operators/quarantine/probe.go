@@ -92,12 +92,12 @@ func (p *prober) pod(name string, node *corev1.Node) *corev1.Pod {
 		ObjectMeta: metav1.ObjectMeta{Namespace: p.namespace, Name: name, Labels: map[string]string{probeLabel: "true"}},
 		Spec: corev1.PodSpec{
 			NodeName: node.Name, Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}},
-			RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: ptr.To(int64(probeTimeout.Seconds())),
-			AutomountServiceAccountToken: ptr.To(false), ImagePullSecrets: p.config.ImagePullSecrets,
+			RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: new(int64(probeTimeout.Seconds())),
+			AutomountServiceAccountToken: new(false), ImagePullSecrets: p.config.ImagePullSecrets,
 			Containers: []corev1.Container{{
 				Name: "probe", Image: p.config.Image, Command: p.config.Command, Resources: corev1.ResourceRequirements{Limits: limits},
 				SecurityContext: &corev1.SecurityContext{
-					RunAsNonRoot: ptr.To(true), RunAsUser: ptr.To[int64](probeUser), AllowPrivilegeEscalation: ptr.To(false),
+					RunAsNonRoot: new(true), RunAsUser: ptr.To[int64](probeUser), AllowPrivilegeEscalation: new(false),
 					Capabilities:   &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 					SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 				},

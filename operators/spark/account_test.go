@@ -11,7 +11,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 func TestADriverWithoutAnIdentityGetsAnAccount(t *testing.T) {
@@ -30,10 +29,10 @@ func TestADriverWithoutAnIdentityGetsAnAccount(t *testing.T) {
 		"no account":              {change: func(*world, *spec) {}, account: "muster-spark", pullSecret: "registry"},
 		"own pull secrets":        {change: func(_ *world, s *spec) { s.ImagePullSecrets = []string{"own"} }, account: "muster-spark", pullSecret: "own"},
 		"default may create pods": {change: func(w *world, _ *spec) { w.defaultDenied = false }},
-		"explicit default":        {change: func(_ *world, s *spec) { s.Driver.ServiceAccount = ptr.To("default") }, account: "default"},
+		"explicit default":        {change: func(_ *world, s *spec) { s.Driver.ServiceAccount = new("default") }, account: "default"},
 		"account in sparkConf":    {change: conf("serviceAccountName", "own"), account: "own"},
 		"account in the template": {change: template(corev1.PodSpec{ServiceAccountName: "own"}), account: "own"},
-		"no token is mounted":     {change: template(corev1.PodSpec{AutomountServiceAccountToken: ptr.To(false)})},
+		"no token is mounted":     {change: template(corev1.PodSpec{AutomountServiceAccountToken: new(false)})},
 		"own token":               {change: conf("oauthToken", "secret")},
 		"mounted token":           {change: conf("mounted.oauthTokenFile", "/token")},
 		"a policy refuses the account": {

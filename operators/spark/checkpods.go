@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -78,7 +77,7 @@ func nodeOf(seen *life.Seen, driver *corev1.Pod, role string) string {
 func (r *Reconciler) createCheckPod(ctx context.Context, seen *life.Seen, driver, pod *corev1.Pod) (exists bool, err error) {
 	pod.Labels[plan.LabelLaunched], pod.Annotations[bookkeeping.CheckedGeneration] = "true", strconv.FormatInt(seen.App.Generation, 10)
 	pod.OwnerReferences = []metav1.OwnerReference{{
-		APIVersion: "v1", Kind: "Pod", Name: driver.Name, UID: driver.UID, Controller: ptr.To(true),
+		APIVersion: "v1", Kind: "Pod", Name: driver.Name, UID: driver.UID, Controller: new(true),
 	}}
 	refusal, err := pullpod.Create(pod, func(pod *corev1.Pod, dryRun []string) error {
 		return r.Client.Create(ctx, pod, &client.CreateOptions{DryRun: dryRun})

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -39,7 +38,7 @@ func newConnected(t *testing.T, change func(*v1alpha1.SparkConnect), others ...c
 func shell() *v1alpha1.SparkConnect {
 	return &v1alpha1.SparkConnect{
 		ObjectMeta: metav1.ObjectMeta{Name: "pi", Namespace: "a", UID: "connect", Generation: 1},
-		Spec:       v1alpha1.SparkConnectSpec{SparkVersion: "4.3.0", Image: ptr.To("spark")},
+		Spec:       v1alpha1.SparkConnectSpec{SparkVersion: "4.3.0", Image: new("spark")},
 	}
 }
 
@@ -198,7 +197,7 @@ func TestInvalidSparkConnectIsReported(t *testing.T) {
 		change func(*v1alpha1.SparkConnect)
 		want   string
 	}{
-		"memory of the server": {func(c *v1alpha1.SparkConnect) { c.Spec.Server.Memory = ptr.To("1.5g") }, "spec.server.memory"},
+		"memory of the server": {func(c *v1alpha1.SparkConnect) { c.Spec.Server.Memory = new("1.5g") }, "spec.server.memory"},
 		"no image":             {func(c *v1alpha1.SparkConnect) { c.Spec.Image = nil }, "spark.kubernetes.container.image"},
 		"invalid port": {func(c *v1alpha1.SparkConnect) {
 			c.Spec.SparkConf = map[string]string{"spark.connect.grpc.binding.port": "grpc"}

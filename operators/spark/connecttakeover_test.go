@@ -7,7 +7,6 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/connect"
 )
@@ -18,7 +17,7 @@ func kubeflowObjects() (*corev1.Pod, *corev1.Service) {
 		"sparkoperator.k8s.io/launched-by-spark-operator": "true", connect.Label: "pi", "spark-role": "connect-server", "spark-version": "4.3.0",
 	}
 	of := metav1.ObjectMeta{Name: "pi-server", Namespace: "a", Labels: labels, OwnerReferences: []metav1.OwnerReference{
-		{APIVersion: "sparkoperator.k8s.io/v1alpha1", Kind: "SparkConnect", Name: "pi", UID: "connect", Controller: ptr.To(true)},
+		{APIVersion: "sparkoperator.k8s.io/v1alpha1", Kind: "SparkConnect", Name: "pi", UID: "connect", Controller: new(true)},
 	}}
 	return &corev1.Pod{ObjectMeta: of}, &corev1.Service{ObjectMeta: *of.DeepCopy(), Spec: corev1.ServiceSpec{Selector: labels}}
 }

@@ -22,7 +22,7 @@ func TestServicesFollowAnEditWhileTheDriverRuns(t *testing.T) {
 	kept := w.driver().UID
 	w.edit(func(app *v1beta2.SparkApplication) {
 		app.Spec.SparkUIOptions = &v1beta2.SparkUIConfiguration{ServicePort: ptr.To[int32](80)}
-		app.Spec.DriverIngressOptions = []v1beta2.DriverIngressConfiguration{{ServicePort: ptr.To[int32](5000), ServicePortName: ptr.To("app")}}
+		app.Spec.DriverIngressOptions = []v1beta2.DriverIngressConfiguration{{ServicePort: ptr.To[int32](5000), ServicePortName: new("app")}}
 	})
 	w.settle()
 	w.requireState(v1beta2.ApplicationStateRunning)

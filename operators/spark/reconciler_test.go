@@ -241,8 +241,8 @@ func pi() *v1beta2.SparkApplication {
 	return &v1beta2.SparkApplication{
 		ObjectMeta: metav1.ObjectMeta{Name: "pi", Namespace: "a", UID: "uid"},
 		Spec: v1beta2.SparkApplicationSpec{
-			Type: v1beta2.SparkApplicationTypeScala, SparkVersion: "4.3.0", Image: ptr.To("spark"),
-			MainClass: ptr.To("Pi"), MainApplicationFile: ptr.To("local:///pi.jar"),
+			Type: v1beta2.SparkApplicationTypeScala, SparkVersion: "4.3.0", Image: new("spark"),
+			MainClass: new("Pi"), MainApplicationFile: new("local:///pi.jar"),
 			Monitoring: &v1beta2.MonitoringSpec{ExposeDriverMetrics: true},
 		},
 	}
@@ -375,7 +375,7 @@ func (w *world) requireCause(want cause.Code) {
 func TestAnApplicationIsSuspendedAndResumed(t *testing.T) {
 	w := newWorld(t, pi())
 	w.settle()
-	w.edit(func(app *v1beta2.SparkApplication) { app.Spec.Suspend = ptr.To(true) })
+	w.edit(func(app *v1beta2.SparkApplication) { app.Spec.Suspend = new(true) })
 	w.settle()
 	w.requireState(v1beta2.ApplicationStateSuspended)
 	if w.driver() != nil {
@@ -410,7 +410,7 @@ func TestInvalidSpecIsReportedAndCanBeFixed(t *testing.T) {
 	w := newWorld(t, app)
 	w.settle()
 	w.requireState(v1beta2.ApplicationStateFailed)
-	w.edit(func(app *v1beta2.SparkApplication) { app.Spec.Image = ptr.To("spark") })
+	w.edit(func(app *v1beta2.SparkApplication) { app.Spec.Image = new("spark") })
 	w.settle()
 	w.requireState(v1beta2.ApplicationStateSubmitted)
 }

@@ -90,7 +90,7 @@ func TestThereIsOneDriverThoughItsNameIsEditedAndPodsAreNotYetSeen(t *testing.T)
 	first := w.driver()
 	first.Finalizers = []string{"example.com/kubelet"}
 	w.update(first)
-	w.edit(func(app *v1beta2.SparkApplication) { app.Spec.Driver.PodName = ptr.To("other") })
+	w.edit(func(app *v1beta2.SparkApplication) { app.Spec.Driver.PodName = new("other") })
 	behind := interceptor.NewClient(w.client, interceptor.Funcs{
 		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error { return nil },
 	})
@@ -141,10 +141,10 @@ func (w *world) hasConfiguration(driver *corev1.Pod) bool {
 // #883, #968, #1343, #2244
 func TestAGangIsAsLargeAsItsPods(t *testing.T) {
 	app := pi()
-	app.Spec.Driver.SparkPodSpec = v1beta2.SparkPodSpec{Cores: ptr.To[int32](2), Memory: ptr.To("1g"), MemoryOverhead: ptr.To("512m")}
-	app.Spec.Driver.CoreRequest = ptr.To("500m")
-	app.Spec.Executor.SparkPodSpec = v1beta2.SparkPodSpec{Memory: ptr.To("512m"), GPU: &v1beta2.GPUSpec{Name: "nvidia.com/gpu", Quantity: 2}}
-	app.Spec.Executor.Instances, app.Spec.Executor.CoreRequest = ptr.To[int32](3), ptr.To("250m")
+	app.Spec.Driver.SparkPodSpec = v1beta2.SparkPodSpec{Cores: ptr.To[int32](2), Memory: new("1g"), MemoryOverhead: new("512m")}
+	app.Spec.Driver.CoreRequest = new("500m")
+	app.Spec.Executor.SparkPodSpec = v1beta2.SparkPodSpec{Memory: new("512m"), GPU: &v1beta2.GPUSpec{Name: "nvidia.com/gpu", Quantity: 2}}
+	app.Spec.Executor.Instances, app.Spec.Executor.CoreRequest = ptr.To[int32](3), new("250m")
 	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{SchedulerName: "muster"})
 	if err != nil {
 		t.Fatal(err)
@@ -194,7 +194,7 @@ func TestAnEditThatNeedsNoRestartCausesNone(t *testing.T) {
 	for _, change := range []func(*v1beta2.SparkApplication){
 		func(app *v1beta2.SparkApplication) { app.Spec.TimeToLiveSeconds = ptr.To[int64](60) },
 		func(app *v1beta2.SparkApplication) { withRetries(app) },
-		func(app *v1beta2.SparkApplication) { app.Spec.Suspend = ptr.To(false) },
+		func(app *v1beta2.SparkApplication) { app.Spec.Suspend = new(false) },
 		func(app *v1beta2.SparkApplication) { app.Labels = map[string]string{"team": "x"} },
 	} {
 		w.edit(change)

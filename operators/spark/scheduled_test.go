@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -122,7 +121,7 @@ func TestARunWhoseNameIsTakenIsNotPassedOver(t *testing.T) {
 	w := newWorld(t, hourly(v1beta2.ConcurrencyAllow))
 	foreign := pi()
 	foreign.Name, foreign.UID = fmt.Sprintf("hourly-%d", hourly("").Status.NextRun.Unix()), ""
-	foreign.Spec.Suspend = ptr.To(true)
+	foreign.Spec.Suspend = new(true)
 	if err := w.client.Create(context.Background(), foreign); err != nil {
 		t.Fatal(err)
 	}

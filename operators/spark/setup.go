@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/util/workqueue"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -105,7 +104,7 @@ func addApplications(mgr ctrl.Manager, own cluster.Cluster, options Options, rea
 		return err
 	}
 	return ctrl.NewControllerManagedBy(mgr).Named("sparkapplication").
-		WithOptions(controller.Options{MaxConcurrentReconciles: options.Workers, UsePriorityQueue: ptr.To(true)}).
+		WithOptions(controller.Options{MaxConcurrentReconciles: options.Workers, UsePriorityQueue: new(true)}).
 		WatchesRawSource(source.Kind(own.GetCache(), &v1beta2.SparkApplication{}, handler.TypedEnqueueRequestsFromMapFunc(r.withEarlierTries))).
 		WatchesRawSource(source.Kind(own.GetCache(), &corev1.Pod{}, urgently(func(pod *corev1.Pod) []reconcile.Request {
 			r.failed.note(pod)
@@ -151,7 +150,7 @@ func urgently(requestsFor func(*corev1.Pod) []reconcile.Request) handler.TypedEv
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 	add := func(pod *corev1.Pod, q queue) {
 		// The controller is configured with UsePriorityQueue.
-		q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(priorityqueue.AddOpts{Priority: ptr.To(urgent)}, requestsFor(pod)...)
+		q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(priorityqueue.AddOpts{Priority: new(urgent)}, requestsFor(pod)...)
 	}
 	return handler.TypedFuncs[*corev1.Pod, reconcile.Request]{
 		CreateFunc: func(_ context.Context, e event.TypedCreateEvent[*corev1.Pod], q queue) { add(e.Object, q) },

@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
@@ -78,7 +77,7 @@ func (w *world) createsAgain(driver string) {
 		w.t.Fatal(err)
 	}
 	again := pi()
-	again.Spec.Driver.PodName = ptr.To(driver)
+	again.Spec.Driver.PodName = new(driver)
 	if err := w.client.Create(context.Background(), again); err != nil {
 		w.t.Fatal(err)
 	}

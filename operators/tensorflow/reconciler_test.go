@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -116,7 +115,7 @@ func TestStaleJobCreatesNoPods(t *testing.T) {
 }
 
 func TestForeignPodIsNotAdopted(t *testing.T) {
-	earlier := []metav1.OwnerReference{{APIVersion: "kubeflow.org/v1", Kind: kubeflow.TFJobKind, Name: "train", UID: "earlier", Controller: ptr.To(true)}}
+	earlier := []metav1.OwnerReference{{APIVersion: "kubeflow.org/v1", Kind: kubeflow.TFJobKind, Name: "train", UID: "earlier", Controller: new(true)}}
 	for name, tc := range map[string]struct {
 		owner   []metav1.OwnerReference
 		message string

@@ -39,7 +39,7 @@ func (s *Server) issueToken(w http.ResponseWriter, r *http.Request) error {
 
 // parseScopes converts scopes such as repository:team/app:pull,push to the form of access.Caller.
 func parseScopes(requested []string) (scopes []string) {
-	for _, scope := range strings.Fields(strings.Join(requested, " ")) {
+	for scope := range strings.FieldsSeq(strings.Join(requested, " ")) {
 		parts := strings.Split(scope, ":")
 		if len(parts) != 3 || parts[0] != "repository" {
 			continue

@@ -20,7 +20,6 @@ import (
 	"github.com/distribution/reference"
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/singleflight"
-	"k8s.io/utils/ptr"
 )
 
 const (
@@ -93,7 +92,7 @@ func (c *Cache) connect() (_ any, err error) {
 		server.RawQuery, server.Path = "", ""
 		c.proxy, err = proxy.NewRegistryPullThroughCache(context.Background(), c.registry, c.files, configuration.Proxy{
 			RemoteURL: server.String(), Username: c.upstream.Username, Password: c.upstream.Password,
-			TrustedRealms: c.upstream.URL.Query()["realm"], TTL: new(time.Duration), CacheWriteTimeout: ptr.To(downloadTimeout),
+			TrustedRealms: c.upstream.URL.Query()["realm"], TTL: new(time.Duration), CacheWriteTimeout: new(downloadTimeout),
 		})
 	}
 	return c.proxy, err

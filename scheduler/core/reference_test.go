@@ -1,6 +1,8 @@
 package core_test
 
 import (
+	"maps"
+
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -44,9 +46,7 @@ func referenceShares(specs []queue.Spec, parent, resource string, capacity float
 	shares := map[string]float64{}
 	for _, q := range queues {
 		shares[q.name] = q.share
-		for name, share := range referenceShares(specs, q.name, resource, q.share, demand) {
-			shares[name] = share
-		}
+		maps.Copy(shares, referenceShares(specs, q.name, resource, q.share, demand))
 	}
 	return shares
 }

@@ -122,7 +122,7 @@ func (e *Effects) evictForNode(ctx context.Context, p *v1.Pod, reason string) {
 func nodeDeleteOptions(p *v1.Pod) metav1.DeleteOptions {
 	return metav1.DeleteOptions{
 		Preconditions:      metav1.NewUIDPreconditions(string(p.UID)),
-		GracePeriodSeconds: ptr.To(min(ptr.Deref(p.Spec.TerminationGracePeriodSeconds, nodeGraceSeconds), nodeGraceSeconds)),
+		GracePeriodSeconds: new(min(ptr.Deref(p.Spec.TerminationGracePeriodSeconds, nodeGraceSeconds), nodeGraceSeconds)),
 	}
 }
 

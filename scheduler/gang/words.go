@@ -49,7 +49,7 @@ func (w Words) fit() Words {
 	}
 	whole := w.Summary
 	w.Evidence = append([]string{upper(whole) + "."}, w.Evidence...)
-	for _, name := range strings.Fields(whole) {
+	for name := range strings.FieldsSeq(whole) {
 		w.Summary = strings.Replace(w.Summary, name, shorten(name, utf8.RuneCountInString(w.Summary)-maxSummaryLength), 1)
 	}
 	if runes := []rune(w.Summary); len(runes) > maxSummaryLength {

@@ -2,6 +2,7 @@ package preemption
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"muster.sh/muster/internal/resource"
@@ -37,9 +38,7 @@ func newPlacer(c *Check, f Filters) *placer {
 		Alternatives: c.Alternatives, filters: f, free: map[string]resource.Vector{}, onNode: map[string][]int{}, hosts: map[string]bool{},
 		evicted: make([]bool, n), blocks: make([]bool, n), removals: map[gang.PodID]int{},
 	}
-	for node, free := range p.Free {
-		p.free[node] = free
-	}
+	maps.Copy(p.free, p.Free)
 	for _, pod := range c.Leaving {
 		p.removals[pod]++
 		f.SetRemoved(pod, true)
@@ -161,7 +160,7 @@ func (p *placer) capacityOn(node string, request resource.Vector) (option, bool)
 	if !fits(set) {
 		return option{}, false
 	}
-	for k := len(set) - 1; k >= 0; k-- {
+	for k := range slices.Backward(set) {
 		if fewer := slices.Delete(slices.Clone(set), k, k+1); fits(fewer) {
 			set = fewer
 		}

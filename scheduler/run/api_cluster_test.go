@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -54,9 +55,7 @@ func (s *stage) send(method, base, token, path, body string, into any) (status i
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	for name, values := range s.headers {
-		r.Header[name] = values
-	}
+	maps.Copy(r.Header, s.headers)
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}

@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	config "muster.sh/muster/api/config/v1alpha1"
 )
 
@@ -30,7 +28,7 @@ func TestBothPortsServeWithTheSameCertificate(t *testing.T) {
 	const name = "muster-scheduler.muster.svc"
 	first, servingPort := occupyPort(t)
 	second, visibilityPort := occupyPort(t)
-	serving := &config.Serving{BindAddress: "127.0.0.1", Port: ptr.To(int32(servingPort))}
+	serving := &config.Serving{BindAddress: "127.0.0.1", Port: new(int32(servingPort))}
 	_ = first.Close()
 	if _, err := listen(t.Context(), serving, name, visibilityPort); err == nil || !strings.Contains(err.Error(), "visibility.port") {
 		t.Fatalf("the visibility port is in use, and the error is %v", err)

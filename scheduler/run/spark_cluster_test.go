@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -39,17 +40,12 @@ func (s *stage) executor(app sparkactor.Submitted, i int) *v1.Pod {
 }
 
 func (s *stage) isBound(name string) bool {
-	for _, b := range s.bound() {
-		if b == name {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(s.bound(), name)
 }
 
 // metric returns the value of a metric as text.
 func (s *stage) metric(name string) string {
-	for _, line := range strings.Split(s.get(strings.TrimSuffix(s.gangs, "/gangs")+"/metrics"), "\n") {
+	for line := range strings.SplitSeq(s.get(strings.TrimSuffix(s.gangs, "/gangs")+"/metrics"), "\n") {
 		if value, ok := strings.CutPrefix(line, name+" "); ok {
 			return value
 		}

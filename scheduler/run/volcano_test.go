@@ -46,7 +46,7 @@ func TestVolcanosSchedulerIsSeenWhereItRuns(t *testing.T) {
 		renewed := metav1.NewMicroTime(now.Add(-age))
 		return &coordinationv1.Lease{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "volcano-system", Name: volcanoName},
-			Spec:       coordinationv1.LeaseSpec{HolderIdentity: ptr.To("a"), LeaseDurationSeconds: ptr.To[int32](15), RenewTime: &renewed},
+			Spec:       coordinationv1.LeaseSpec{HolderIdentity: new("a"), LeaseDurationSeconds: ptr.To[int32](15), RenewTime: &renewed},
 		}
 	}
 	for name, c := range map[string]struct {

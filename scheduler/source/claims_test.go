@@ -8,7 +8,6 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -52,8 +51,8 @@ func (v *view) expectGPUs(want map[string]int64) {
 func TestPodWaitsForTheClaimThatWasCreatedForIt(t *testing.T) {
 	v := withGPUs(t)
 	v.setPod(newPod("p", inGroup("g"), func(p *v1.Pod) {
-		p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "own", ResourceClaimTemplateName: ptr.To("t")}}
-		p.Status.ResourceClaimStatuses = []v1.PodResourceClaimStatus{{Name: "own", ResourceClaimName: ptr.To("p-own")}}
+		p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "own", ResourceClaimTemplateName: new("t")}}
+		p.Status.ResourceClaimStatuses = []v1.PodResourceClaimStatus{{Name: "own", ResourceClaimName: new("p-own")}}
 	}))
 	if len(v.sync().pods) > 0 {
 		t.Fatal("the pod was posted without its devices")

@@ -14,7 +14,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	numa "volcano.sh/apis/pkg/apis/nodeinfo/v1alpha1"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
@@ -209,11 +208,11 @@ func TestPodIsNotThereBeforeItsResourceClaimsAre(t *testing.T) {
 	s.expect("synced")
 	claims := func(p *v1.Pod) {
 		p.Spec.ResourceClaims = []v1.PodResourceClaim{
-			{Name: "shared", ResourceClaimName: ptr.To("there")}, {Name: "own", ResourceClaimTemplateName: ptr.To("device")},
+			{Name: "shared", ResourceClaimName: new("there")}, {Name: "own", ResourceClaimTemplateName: new("device")},
 		}
 	}
 	made := func(p *v1.Pod) {
-		p.Status.ResourceClaimStatuses = []v1.PodResourceClaimStatus{{Name: "own", ResourceClaimName: ptr.To("p-own-x")}}
+		p.Status.ResourceClaimStatuses = []v1.PodResourceClaimStatus{{Name: "own", ResourceClaimName: new("p-own-x")}}
 	}
 	s.setPod(newPod("p", inGroup("g"), claims))
 	s.expect()

@@ -8,7 +8,6 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/kube/deviceclaims"
 	"muster.sh/muster/scheduler/cluster"
@@ -20,7 +19,7 @@ const gpuName = "example.com/gpu"
 // classOf returns a DeviceClass that provides an extended resource from devices of one model.
 func classOf(name, resource, model string) *resourcev1.DeviceClass {
 	return &resourcev1.DeviceClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: resourcev1.DeviceClassSpec{
-		ExtendedResourceName: ptr.To(resource),
+		ExtendedResourceName: new(resource),
 		Selectors: []resourcev1.DeviceSelector{{CEL: &resourcev1.CELDeviceSelector{
 			Expression: `device.attributes["example.com"].model == "` + model + `"`,
 		}}},
@@ -33,11 +32,11 @@ func sliceOf(name, node string, generation int64, models ...string) *resourcev1.
 		Driver: "example.com", Pool: resourcev1.ResourcePool{Name: "pool-" + node, Generation: generation},
 	}}
 	if node != "" {
-		s.Spec.NodeName = ptr.To(node)
+		s.Spec.NodeName = new(node)
 	}
 	for _, model := range models {
 		s.Spec.Devices = append(s.Spec.Devices, resourcev1.Device{
-			Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{"model": {StringValue: ptr.To(model)}},
+			Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{"model": {StringValue: new(model)}},
 		})
 	}
 	return s
@@ -45,7 +44,7 @@ func sliceOf(name, node string, generation int64, models ...string) *resourcev1.
 
 func TestANodeHasTheDevicesThatItOffersByDRA(t *testing.T) {
 	shared := sliceOf("s", "n1", 1, "a")
-	shared.Spec.Devices[0].AllowMultipleAllocations = ptr.To(true)
+	shared.Spec.Devices[0].AllowMultipleAllocations = new(true)
 	partition, tainted, incomplete := sliceOf("s", "n1", 1, "a", "a"), sliceOf("s", "n1", 1, "a", "a"), sliceOf("s", "n1", 1, "a")
 	partition.Spec.Devices[0].ConsumesCounters = []resourcev1.DeviceCounterConsumption{{CounterSet: "gpu-0"}}
 	tainted.Spec.Devices[0].Taints = []resourcev1.DeviceTaint{{Key: "example.com/broken", Effect: resourcev1.DeviceTaintEffectNoSchedule}}

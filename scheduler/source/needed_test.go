@@ -33,7 +33,7 @@ func newJob(name string, parallelism, completions int32, options ...jobOption) *
 }
 
 func done(n int32) jobOption   { return func(j *batchv1.Job) { j.Status.Succeeded = n } }
-func suspended(j *batchv1.Job) { j.Spec.Suspend = ptr.To(true) }
+func suspended(j *batchv1.Job) { j.Spec.Suspend = new(true) }
 func edited(j *batchv1.Job)    { j.Generation = 2 }
 
 func completedAt(after time.Duration) jobOption {
@@ -46,7 +46,7 @@ func completedAt(after time.Duration) jobOption {
 }
 
 func TestMinimumIsCappedAtRemainingJobPods(t *testing.T) {
-	failed := func(j *batchv1.Job) { j.Status.FailedIndexes = ptr.To("0,2-3") }
+	failed := func(j *batchv1.Job) { j.Status.FailedIndexes = new("0,2-3") }
 	workQueue := func(j *batchv1.Job) { j.Spec.Completions = nil }
 	type jobs = []*batchv1.Job
 	// The PodGroup has minMember 4, and one pod of Job a is pending. A cap of 0 means no cap.

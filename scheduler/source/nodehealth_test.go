@@ -7,7 +7,6 @@ import (
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/nodeeviction"
@@ -71,7 +70,7 @@ func TestAGangRestartsOnlyIfItNeedsTheLostPod(t *testing.T) {
 			c.pods[uid] = &pod{gang: "g", role: string(uid), obj: &v1.Pod{
 				ObjectMeta: metav1.ObjectMeta{
 					UID: uid, Labels: map[string]string{v1alpha1.QueueLabel: "default"},
-					OwnerReferences: []metav1.OwnerReference{{Kind: row.owner, Controller: ptr.To(row.owner != "")}},
+					OwnerReferences: []metav1.OwnerReference{{Kind: row.owner, Controller: new(row.owner != "")}},
 				},
 				Spec: v1.PodSpec{NodeName: "n1", SchedulerName: "muster"},
 			}}

@@ -91,7 +91,7 @@ func TestWhichControllersMakeOtherPods(t *testing.T) {
 		"one that is gone":               {kind: "Job", version: "batch/v1"},
 		"one that has failed":            {kind: "Job", version: "batch/v1", found: job(batchv1.JobSpec{}, batchv1.JobFailed)},
 		"one that is about to":           {kind: "Job", version: "batch/v1", found: job(batchv1.JobSpec{}, batchv1.JobFailureTarget)},
-		"one that is suspended":          {kind: "Job", version: "batch/v1", found: job(batchv1.JobSpec{Suspend: ptr.To(true)}, batchv1.JobSuspended)},
+		"one that is suspended":          {kind: "Job", version: "batch/v1", found: job(batchv1.JobSpec{Suspend: new(true)}, batchv1.JobSuspended)},
 		"one of no pods":                 {kind: "Job", version: "batch/v1", found: job(batchv1.JobSpec{Parallelism: ptr.To[int32](0)})},
 		"one that is being deleted":      {kind: "Job", version: "batch/v1", found: &batchv1.Job{ObjectMeta: deleted}},
 		"a later one of its name":        {kind: "Job", version: "batch/v1", uid: "uid-before", found: job(batchv1.JobSpec{})},

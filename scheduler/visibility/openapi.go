@@ -91,8 +91,7 @@ func schemaOf(t reflect.Type) map[string]any {
 }
 
 func addFields(properties map[string]any, t reflect.Type) {
-	for i := range t.NumField() {
-		field := t.Field(i)
+	for field := range t.Fields() {
 		switch name, _, _ := strings.Cut(field.Tag.Get("json"), ","); {
 		case field.Type == reflect.TypeFor[metav1.TypeMeta]():
 			addFields(properties, field.Type)

@@ -116,9 +116,8 @@ func tryDecode(value any, t reflect.Type) error {
 
 // describeExpected returns a message that describes the valid values of t.
 func describeExpected(t reflect.Type, err error) string {
-	var typeErr *stdjson.UnmarshalTypeError
 	detail := ": " + err.Error()
-	if errors.As(err, &typeErr) {
+	if _, ok := errors.AsType[*stdjson.UnmarshalTypeError](err); ok {
 		detail = ""
 	}
 	switch t {

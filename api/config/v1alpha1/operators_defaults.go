@@ -5,7 +5,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 // NewOperatorsConfiguration returns the default configuration.
@@ -39,7 +38,7 @@ func (s *SparkApplications) setDefaults() {
 	orString(&s.SchedulerName, "muster")
 	orString(&s.User, "spark")
 	if s.MaxTrackedExecutors == nil {
-		s.MaxTrackedExecutors = ptr.To(1000)
+		s.MaxTrackedExecutors = new(1000)
 	}
 	orWorkers(&s.Workers)
 	orPointer(&s.Connect, true)

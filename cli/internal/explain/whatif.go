@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
@@ -227,7 +226,7 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 func forecastFromServer(
 	ctx context.Context, s *apiclient.Server, options *whatIfOptions, namespace, replacedID string, pod corev1.PodTemplateSpec,
 ) (*forecast, error) {
-	workers := ptr.To(int32(options.workers))
+	workers := new(int32(options.workers))
 	job := &batchv1.Job{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "what-if-", Namespace: namespace},

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"bytes"
+	"maps"
 	"strings"
 	"testing"
 
@@ -20,9 +21,7 @@ import (
 func sparkPods(app string, phase corev1.PodPhase, labels map[string]string) (driver, executor *corev1.Pod) {
 	pod := func(role string) *corev1.Pod {
 		p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: app + "-" + role, Labels: map[string]string{"spark-role": role, "spark-app-selector": "spark-" + app}}}
-		for key, value := range labels {
-			p.Labels[key] = value
-		}
+		maps.Copy(p.Labels, labels)
 		p.Spec.Containers = []corev1.Container{{Name: "spark-kubernetes-" + role, Ports: []corev1.ContainerPort{{Name: sparkconf.UIPortName, ContainerPort: 4040}}}}
 		p.Status.Phase = phase
 		return p

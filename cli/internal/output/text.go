@@ -57,7 +57,7 @@ func Wrap(text string, width int) []string {
 	}
 	var lines []string
 	line, used := "", 0
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		size := runewidth.StringWidth(word)
 		if used > 0 && used+1+size > width {
 			lines, line, used = append(lines, line), "", 0

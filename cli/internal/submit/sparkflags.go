@@ -189,7 +189,7 @@ func (f *sparkFlags) applySizes(spec *sparkv1beta2.SparkApplicationSpec) {
 		f.warnf("--total-executor-cores is ignored: --num-executors overrides it")
 	case f.totalCores != 0:
 		cores, _ := strconv.ParseInt(spec.SparkConf["spark.executor.cores"], 10, 32) // The operator reports an invalid number.
-		spec.Executor.Instances = ptr.To(max(f.totalCores/max(ptr.Deref(spec.Executor.Cores, int32(cores)), 1), 1))
+		spec.Executor.Instances = new(max(f.totalCores/max(ptr.Deref(spec.Executor.Cores, int32(cores)), 1), 1))
 		f.warnf("--total-executor-cores was taken as --num-executors %d", *spec.Executor.Instances)
 	}
 	for _, name := range []string{"driver-cores", "executor-cores", "num-executors"} {

@@ -143,13 +143,13 @@ func (s *savedVM) readerPod() *corev1.Pod {
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(s.LightVM, v1alpha1.GroupVersion.WithKind("LightVM"))},
 		},
 		Spec: corev1.PodSpec{
-			RestartPolicy: corev1.RestartPolicyNever, HostUsers: ptr.To(false), AutomountServiceAccountToken: ptr.To(false),
-			NodeSelector: s.Spec.NodeSelector, Tolerations: s.Spec.Tolerations, ActiveDeadlineSeconds: ptr.To(int64(deadline.Seconds())),
+			RestartPolicy: corev1.RestartPolicyNever, HostUsers: new(false), AutomountServiceAccountToken: new(false),
+			NodeSelector: s.Spec.NodeSelector, Tolerations: s.Spec.Tolerations, ActiveDeadlineSeconds: new(int64(deadline.Seconds())),
 			ImagePullSecrets: s.Spec.ImagePullSecrets,
 			Containers: []corev1.Container{{
 				Name: "disk", Image: s.Status.Image, Command: []string{"sleep", "infinity"},
 				Resources:       corev1.ResourceRequirements{Requests: minimal, Limits: minimal},
-				SecurityContext: &corev1.SecurityContext{RunAsUser: ptr.To[int64](0), AllowPrivilegeEscalation: ptr.To(false)},
+				SecurityContext: &corev1.SecurityContext{RunAsUser: ptr.To[int64](0), AllowPrivilegeEscalation: new(false)},
 				VolumeMounts:    []corev1.VolumeMount{{Name: "disk", MountPath: savedDisk, ReadOnly: true}},
 			}},
 			Volumes: []corev1.Volume{{Name: "disk", VolumeSource: corev1.VolumeSource{

@@ -16,7 +16,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/dev/sparkdist"
 )
@@ -105,7 +104,7 @@ func (c *Cluster) exposeAPI(ctx context.Context) error {
 // APIToken requests a token for the [APIUser] service account.
 func APIToken(ctx context.Context, client kubernetes.Interface, lifetime time.Duration) (string, error) {
 	response, err := client.CoreV1().ServiceAccounts(metav1.NamespaceDefault).CreateToken(ctx, APIUser, &authenticationv1.TokenRequest{
-		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: ptr.To(int64(lifetime.Seconds()))},
+		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(lifetime.Seconds()))},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		return "", fmt.Errorf("request a token for the HTTP API: %w", err)

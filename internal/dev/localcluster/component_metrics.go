@@ -16,7 +16,6 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
@@ -137,7 +136,7 @@ func (c *Cluster) authorize(ctx context.Context, server monitoringServer, access
 	const lifetime = 365 * 24 * time.Hour
 	accounts := c.client.CoreV1().ServiceAccounts(MusterNamespace)
 	response, err := accounts.CreateToken(ctx, server.object, &authenticationv1.TokenRequest{
-		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: ptr.To(int64(lifetime.Seconds()))},
+		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(lifetime.Seconds()))},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		return fmt.Errorf("request a token for %s: %w", server.name, err)

@@ -35,7 +35,7 @@ func DefaultShape() Shape {
 // name except zones is a resource name.
 func ParseShape(text string) (Shape, error) {
 	shape := Shape{Resources: corev1.ResourceList{}, Zones: 1}
-	for _, field := range strings.Split(text, ",") {
+	for field := range strings.SplitSeq(text, ",") {
 		name, value, found := strings.Cut(strings.TrimSpace(field), "=")
 		if !found || name == "" {
 			return Shape{}, fmt.Errorf("node shape: %q is not NAME=QUANTITY", field)

@@ -12,7 +12,6 @@ import (
 	"github.com/fsnotify/fsnotify"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
-	"k8s.io/utils/ptr"
 
 	api "k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1"
 	registration "k8s.io/kubelet/pkg/apis/pluginregistration/v1"
@@ -81,7 +80,7 @@ func connect(t *testing.T, dir string) *grpc.ClientConn {
 
 func TestTheKubeletLearnsOfEachChange(t *testing.T) {
 	p := New(Kind{Resource: "nvidia.com/gpu", Give: ByCDI(func(id string) string { return "muster.sh/gpu=" + id })}, slog.New(slog.DiscardHandler))
-	p.Offer([]Device{{ID: "a", Healthy: true, Zone: ptr.To(1)}, {ID: "b", Healthy: true}})
+	p.Offer([]Device{{ID: "a", Healthy: true, Zone: new(1)}, {ID: "b", Healthy: true}})
 	connection := serve(t, p, socketdir.New(t))
 	info, err := registration.NewRegistrationClient(connection).GetInfo(t.Context(), &registration.InfoRequest{})
 	if err != nil || info.Type != registration.DevicePlugin || info.Name != "nvidia.com/gpu" {
@@ -96,7 +95,7 @@ func TestTheKubeletLearnsOfEachChange(t *testing.T) {
 	if err != nil || first.Devices[0].Topology.Nodes[0].ID != 1 || first.Devices[1].Topology != nil {
 		t.Fatalf("it offers %v (%v); an unknown zone is none", first, err)
 	}
-	p.Offer([]Device{{ID: "a", Healthy: true, Zone: ptr.To(1)}, {ID: "b"}})
+	p.Offer([]Device{{ID: "a", Healthy: true, Zone: new(1)}, {ID: "b"}})
 	if next, err := stream.Recv(); err != nil || next.Devices[1].Health != api.Unhealthy {
 		t.Errorf("an unhealthy device is offered as %v (%v)", next, err)
 	}

@@ -7,8 +7,6 @@ import (
 	"reflect"
 	"testing"
 
-	"k8s.io/utils/ptr"
-
 	"muster.sh/muster/internal/host/gpureport"
 )
 
@@ -102,7 +100,7 @@ func TestAServerHasZonesCardsAndGPUs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	zone1, card := ptr.To(1), "pci0000:40"
+	zone1, card := new(1), "pci0000:40"
 	want := &Inventory{
 		CPUsPerCore: 2,
 		Zones: []Zone{

@@ -147,7 +147,7 @@ func parseMemory(meminfo string) (int64, error) {
 
 func parseDistances(text string) ([]int, error) {
 	var out []int
-	for _, field := range strings.Fields(text) {
+	for field := range strings.FieldsSeq(text) {
 		distance, err := strconv.Atoi(field)
 		if err != nil || distance < 0 {
 			return nil, fmt.Errorf("invalid NUMA distance %.80q", field)

@@ -31,7 +31,7 @@ const maxDependencies = 100
 // Parse parses a comma-separated list of references.
 func (kinds Kinds) Parse(text string) ([]Reference, error) {
 	var all []Reference
-	for _, item := range strings.Split(text, ",") {
+	for item := range strings.SplitSeq(text, ",") {
 		item = strings.TrimSpace(item)
 		if item == "" {
 			continue

@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 // maxTail is the largest tail that is computed. A larger tail selects the whole log.
@@ -142,7 +141,7 @@ func (s *stream) tailOfFile(ctx context.Context, run *run, count int) (times []i
 	options := &corev1.PodLogOptions{Container: s.container, Timestamps: true, Previous: run.previous, Stream: s.output}
 	if s.query.Text == "" && s.query.Level == "" && s.query.Until.IsZero() && s.output == nil {
 		// The kubelet counts the parts of long lines, so its first line may be incomplete, and it may return too few lines.
-		options.TailLines = ptr.To(int64(count) + 1)
+		options.TailLines = new(int64(count) + 1)
 		if times, _, err = s.scanTimes(ctx, options, count+1); err != nil || len(times) > count {
 			return times[min(1, len(times)):], first, err
 		}

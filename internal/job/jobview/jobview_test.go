@@ -27,7 +27,7 @@ func TestJobStates(t *testing.T) {
 	}
 	app.Spec.SparkConf = nil
 	app.Spec.DynamicAllocation = &sparkv1beta2.DynamicAllocation{Enabled: true, MinExecutors: ptr.To[int32](1), InitialExecutors: ptr.To[int32](2)}
-	app.Spec.BatchSchedulerOptions = &sparkv1beta2.BatchSchedulerConfiguration{Queue: ptr.To("b")}
+	app.Spec.BatchSchedulerOptions = &sparkv1beta2.BatchSchedulerConfiguration{Queue: new("b")}
 	if j := jobview.Spark.Of(app); j.Queue != "b" || j.Wanted != 3 {
 		t.Errorf("an application with dynamic allocation in another queue is %+v", j)
 	}

@@ -108,12 +108,12 @@ func eachField(t reflect.Type, wrap func(any) any, seen map[reflect.Type]bool, v
 			return
 		}
 		seen[t] = true
-		for i := range t.NumField() {
-			switch name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); {
+		for field := range t.Fields() {
+			switch name, _, _ := strings.Cut(field.Tag.Get("json"), ","); {
 			case name != "":
-				descend(t.Field(i).Type, func(v any) any { return map[string]any{name: v} })
-			case t.Field(i).Anonymous:
-				eachField(t.Field(i).Type, wrap, seen, visit)
+				descend(field.Type, func(v any) any { return map[string]any{name: v} })
+			case field.Anonymous:
+				eachField(field.Type, wrap, seen, visit)
 			}
 		}
 	default:

@@ -8,7 +8,6 @@ import (
 	v1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/resource"
@@ -47,7 +46,7 @@ func cluster(t *testing.T) *Inventory {
     {name: a, allowMultipleAllocations: true, capacity: {memory: {value: "40"}}},
     {name: b, allowMultipleAllocations: true, capacity: {memory: {value: "80"}}}]`))
 	gpu := class("gpu", `device.driver == "gpu"`)
-	gpu.Spec.ExtendedResourceName = ptr.To("x.io/gpu")
+	gpu.Spec.ExtendedResourceName = new("x.io/gpu")
 	inv.SetClass(gpu)
 	inv.SetClass(class("big", `device.driver == "gpu" && device.attributes["gpu"].big`))
 	inv.SetClass(class("nic", `device.driver == "nic"`))

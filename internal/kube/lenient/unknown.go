@@ -122,8 +122,7 @@ func fieldTypes(t reflect.Type) map[string]reflect.Type {
 		return types.(map[string]reflect.Type)
 	}
 	types := map[string]reflect.Type{}
-	for i := range t.NumField() {
-		field := t.Field(i)
+	for field := range t.Fields() {
 		switch name, _, _ := strings.Cut(field.Tag.Get("json"), ","); {
 		case name == "" && field.Anonymous:
 			maps.Copy(types, fieldTypes(element(field.Type)))

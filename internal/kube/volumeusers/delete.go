@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/kube/apistatus"
@@ -44,7 +43,7 @@ func DeleteWithClaim(ctx context.Context, c client.Client, owner client.Object, 
 		}
 	}
 	for _, object := range objects {
-		if err := c.Delete(ctx, object, client.Preconditions{UID: ptr.To(object.GetUID())}); client.IgnoreNotFound(err) != nil {
+		if err := c.Delete(ctx, object, client.Preconditions{UID: new(object.GetUID())}); client.IgnoreNotFound(err) != nil {
 			return "", err
 		}
 	}

@@ -35,7 +35,7 @@ const (
 func New(pull *v1alpha1.ImagePull, group *v1alpha1.ImagePullGroup, name, node string) *corev1.Pod {
 	pod := base(pull.Namespace, node)
 	pod.Name, pod.OwnerReferences = name, []metav1.OwnerReference{{
-		APIVersion: v1alpha1.GroupVersion.String(), Kind: "ImagePull", Name: pull.Name, UID: pull.UID, Controller: ptr.To(true),
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "ImagePull", Name: pull.Name, UID: pull.UID, Controller: new(true),
 	}}
 	spec := &pod.Spec
 	spec.ServiceAccountName, spec.ImagePullSecrets = group.ServiceAccountName, slices.Clone(group.ImagePullSecrets)
@@ -58,9 +58,9 @@ func base(namespace, node string) *corev1.Pod {
 		},
 		Spec: corev1.PodSpec{
 			NodeName: node, SchedulerName: schedulerName, TerminationGracePeriodSeconds: ptr.To[int64](1),
-			AutomountServiceAccountToken: ptr.To(false), EnableServiceLinks: ptr.To(false), RestartPolicy: corev1.RestartPolicyNever,
+			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false), RestartPolicy: corev1.RestartPolicyNever,
 			SecurityContext: &corev1.PodSecurityContext{
-				RunAsNonRoot: ptr.To(true), RunAsUser: ptr.To[int64](nobody),
+				RunAsNonRoot: new(true), RunAsUser: ptr.To[int64](nobody),
 				SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 			},
 		},
@@ -77,7 +77,7 @@ func addImage(spec *corev1.PodSpec, image string, policy corev1.PullPolicy) {
 			Limits:   corev1.ResourceList{corev1.ResourceCPU: zero, corev1.ResourceMemory: zero},
 		},
 		SecurityContext: &corev1.SecurityContext{
-			AllowPrivilegeEscalation: ptr.To(false), ReadOnlyRootFilesystem: ptr.To(true),
+			AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true),
 			Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 		},
 	})

@@ -150,7 +150,7 @@ func addInputs(spec *corev1.PodSpec, conf *sparkconf.Reader, sparkVersion string
 // limitPrivileges sets allowPrivilegeEscalation as Spark 4.3 and later do.
 func limitPrivileges(container *corev1.Container, conf *sparkconf.Reader) {
 	security := ptr.Deref(container.SecurityContext, corev1.SecurityContext{})
-	security.AllowPrivilegeEscalation = ptr.To(conf.Boolean(prefixExecutor+keyEscalation,
+	security.AllowPrivilegeEscalation = new(conf.Boolean(prefixExecutor+keyEscalation,
 		conf.Boolean("spark.kubernetes."+keyEscalation, false)))
 	container.SecurityContext = &security
 }

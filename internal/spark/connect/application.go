@@ -43,12 +43,12 @@ func Application(conn *v1alpha1.SparkConnect) *v1beta2.SparkApplication {
 		},
 		Spec: v1beta2.SparkApplicationSpec{
 			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster,
-			SparkVersion: spec.SparkVersion, Image: spec.Image, MainClass: ptr.To(serverClass), MainApplicationFile: ptr.To(inImage),
+			SparkVersion: spec.SparkVersion, Image: spec.Image, MainClass: new(serverClass), MainApplicationFile: new(inImage),
 			SparkConf: spec.SparkConf, HadoopConf: hadoop(spec.HadoopConf), Suspend: suspend(conn),
 			RestartPolicy: restartPolicy(conn),
 			Driver: v1beta2.DriverSpec{
 				SparkPodSpec: withReadinessProbe(podSpec(spec.Server.SparkPodSpec, common.SparkDriverContainerName), conn),
-				PodName:      ptr.To(conn.Name + serverSuffix),
+				PodName:      new(conn.Name + serverSuffix),
 			},
 			Executor: v1beta2.ExecutorSpec{
 				SparkPodSpec: podSpec(spec.Executor.SparkPodSpec, common.Spark3DefaultExecutorContainerName),
@@ -62,7 +62,7 @@ func Application(conn *v1alpha1.SparkConnect) *v1beta2.SparkApplication {
 		app.Annotations[bookkeeping.IgnoredFields] = strings.ReplaceAll(unknown, "spec.server.", "spec.driver.")
 	}
 	if spec.DynamicAllocation != nil {
-		app.Spec.DynamicAllocation = ptr.To(v1beta2.DynamicAllocation(*spec.DynamicAllocation))
+		app.Spec.DynamicAllocation = new(v1beta2.DynamicAllocation(*spec.DynamicAllocation))
 	}
 	return app
 }
@@ -81,7 +81,7 @@ func suspend(conn *v1alpha1.SparkConnect) *bool {
 	if conn.Annotations[muster.SuspendAnnotation] != "true" {
 		return nil
 	}
-	return ptr.To(true)
+	return new(true)
 }
 
 // podSpec converts the pod spec of the server or the executors to a SparkApplication pod spec. It copies the image from

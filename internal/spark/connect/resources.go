@@ -20,20 +20,20 @@ func size(server *v1beta2.DriverSpec, conf map[string]string) {
 	resources := &containerOf(server.Template, common.SparkDriverContainerName).Resources
 	if server.Cores == nil && !anySet(conf, "spark.driver.cores", "spark.kubernetes.driver.request.cores") {
 		if cpu, found := take(resources, corev1.ResourceCPU); found {
-			server.Cores, server.CoreRequest = ptr.To(int32(max(cpu.Value(), 1))), ptr.To(cpu.String())
+			server.Cores, server.CoreRequest = new(int32(max(cpu.Value(), 1))), new(cpu.String())
 		}
 	}
 	if limit, limited := resources.Limits[corev1.ResourceCPU]; limited && server.CoreRequest == nil &&
 		!anySet(conf, "spark.kubernetes.driver.request.cores") && limit.CmpInt64(int64(ptr.Deref(server.Cores, 1))) < 0 {
-		server.CoreRequest = ptr.To(limit.String()) // The API server rejects a request above the limit.
+		server.CoreRequest = new(limit.String()) // The API server rejects a request above the limit.
 	}
 	if server.Memory == nil && !anySet(conf, "spark.driver.memory", "spark.driver.memoryOverhead") {
 		limit, limited := resources.Limits[corev1.ResourceMemory]
 		if memory, found := take(resources, corev1.ResourceMemory); found {
 			heap, overhead := split(memory.Value() >> 20)
-			server.Memory, server.MemoryOverhead = ptr.To(fmt.Sprintf("%dm", heap)), ptr.To(fmt.Sprintf("%dm", overhead))
+			server.Memory, server.MemoryOverhead = new(fmt.Sprintf("%dm", heap)), new(fmt.Sprintf("%dm", overhead))
 			if limited && limit.Cmp(*resource.NewQuantity((heap+overhead)<<20, resource.BinarySI)) > 0 {
-				server.MemoryLimit = ptr.To(fmt.Sprintf("%dm", limit.Value()>>20))
+				server.MemoryLimit = new(fmt.Sprintf("%dm", limit.Value()>>20))
 			}
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/spark/naming"
@@ -60,7 +59,7 @@ func Service(conn *v1alpha1.SparkConnect) (*corev1.Service, error) {
 			return nil, err
 		}
 		service.Spec.Ports = append(service.Spec.Ports, corev1.ServicePort{
-			Name: port.name, Port: number, TargetPort: intstr.FromInt32(number), Protocol: corev1.ProtocolTCP, AppProtocol: ptr.To(port.protocol),
+			Name: port.name, Port: number, TargetPort: intstr.FromInt32(number), Protocol: corev1.ProtocolTCP, AppProtocol: new(port.protocol),
 		})
 	}
 	return service, nil

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/naming"
 )
@@ -26,7 +25,7 @@ func (p *planner) driverPorts() []Exposure {
 		}
 		seen[port] = true
 		if text(options.ServicePortName) == "" {
-			options.ServicePortName = ptr.To(fmt.Sprintf("driver-ing-%d", port))
+			options.ServicePortName = new(fmt.Sprintf("driver-ing-%d", port))
 		}
 		all = append(all, p.expose(exposed{
 			path: path, service: naming.Label(p.app.Name, fmt.Sprintf("-driver-%d", port)),

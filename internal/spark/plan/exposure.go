@@ -109,8 +109,6 @@ func (p *planner) ingress(e exposed, to *corev1.Service) *networkingv1.Ingress {
 
 func withLabel(labels map[string]string, key, value string) map[string]string {
 	all := map[string]string{key: value}
-	for k, v := range labels {
-		all[k] = v
-	}
+	maps.Copy(all, labels)
 	return all
 }

@@ -11,14 +11,14 @@ func TestSubmissionIdentityDependsOnSpecAndTime(t *testing.T) {
 	app := application(t, "")
 	app.Status = begun(1, 1700000000)
 	same := app.DeepCopy()
-	same.Spec.Suspend, same.Spec.TimeToLiveSeconds = ptr.To(true), ptr.To[int64](5)
+	same.Spec.Suspend, same.Spec.TimeToLiveSeconds = new(true), ptr.To[int64](5)
 	same.Spec.RestartPolicy.Type = v1beta2.RestartPolicyAlways
 	same.Spec.SparkUIOptions = &v1beta2.SparkUIConfiguration{ServicePort: ptr.To[int32](80)}
 	if NewSubmission(app) != NewSubmission(same) {
 		t.Error("a field that does not affect submission changes the identity")
 	}
 	later, again, other, edited := app.DeepCopy(), app.DeepCopy(), app.DeepCopy(), app.DeepCopy()
-	later.Status, again.Status, other.UID, edited.Spec.Image = begun(1, 1700000001), begun(2, 1700000000), "other", ptr.To("new")
+	later.Status, again.Status, other.UID, edited.Spec.Image = begun(1, 1700000001), begun(2, 1700000000), "other", new("new")
 	seen := map[string]bool{}
 	for _, a := range []*v1beta2.SparkApplication{app, later, again, other, edited} {
 		s := NewSubmission(a)

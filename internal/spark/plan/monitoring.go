@@ -2,13 +2,13 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"strconv"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/kubeflow/spark-operator/v2/pkg/common"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 // monitor configures metrics: Spark's metrics properties file, and the Prometheus JMX exporter agent. If the spec sets
@@ -26,7 +26,7 @@ func (p *planner) monitor() {
 	if data := metricsFiles(monitoring); len(data) > 0 {
 		p.metrics = &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Name: p.metricsMap(), Namespace: p.app.Namespace},
-			Immutable:  ptr.To(true),
+			Immutable:  new(true),
 			Data:       data,
 		}
 	}
@@ -87,9 +87,7 @@ func expose(monitoring *v1beta2.MonitoringSpec, pod *v1beta2.SparkPodSpec, javaO
 	if pod.Annotations == nil {
 		pod.Annotations = map[string]string{}
 	}
-	for key, value := range annotations {
-		pod.Annotations[key] = value
-	}
+	maps.Copy(pod.Annotations, annotations)
 	prometheus := monitoring.Prometheus
 	file := text(prometheus.ConfigFile)
 	if file == "" {

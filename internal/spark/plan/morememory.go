@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
@@ -28,7 +27,7 @@ func (p *planner) applyRaisedMemory() {
 	raised := report.Read(p.app).Memory
 	for _, r := range []role{p.driver(), p.executor()} {
 		if size, found := raised[r.name]; found {
-			r.pod.Memory, r.pod.MemoryOverhead = ptr.To(fmt.Sprintf("%dm", size.HeapMiB)), ptr.To(fmt.Sprintf("%dm", size.OverheadMiB))
+			r.pod.Memory, r.pod.MemoryOverhead = new(fmt.Sprintf("%dm", size.HeapMiB)), new(fmt.Sprintf("%dm", size.OverheadMiB))
 			r.pod.MemoryLimit = nil
 			delete(p.app.Spec.SparkConf, "spark."+r.name+".memory")
 			delete(p.app.Spec.SparkConf, "spark."+r.name+".memoryOverhead")

@@ -237,7 +237,7 @@ func text(value *string) string {
 func (p *planner) finish(driver *corev1.Pod, r role) {
 	driver.OwnerReferences = append(driver.OwnerReferences, ownerReference(p.app))
 	if limit, err := timespan.Parse(p.app.Annotations[v1alpha1.TimeLimitAnnotation]); err == nil { // validate rejects an invalid value.
-		driver.Spec.ActiveDeadlineSeconds = ptr.To(min(timespan.Seconds(limit), ptr.Deref(driver.Spec.ActiveDeadlineSeconds, math.MaxInt64)))
+		driver.Spec.ActiveDeadlineSeconds = new(min(timespan.Seconds(limit), ptr.Deref(driver.Spec.ActiveDeadlineSeconds, math.MaxInt64)))
 	}
 	container := sparkContainer(&driver.Spec)
 	container.Env = append(container.Env, r.pod.Env...)

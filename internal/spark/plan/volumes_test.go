@@ -8,7 +8,6 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -54,8 +53,8 @@ func TestEveryObjectCanBeMounted(t *testing.T) {
 	volume := rapid.SampledFrom([]string{"a-vol", "a-2-vol", "hadoop-configmap-volume", "a-volume", strings.Repeat("x", 63)})
 	rapid.Check(t, func(t *rapid.T) {
 		app := &v1beta2.SparkApplication{Spec: v1beta2.SparkApplicationSpec{
-			Type: v1beta2.SparkApplicationTypeScala, SparkVersion: "4.3.0", Image: ptr.To("spark"), MainClass: ptr.To("Pi"),
-			HadoopConfigMap: ptr.To(object.Draw(t, "Hadoop")), SparkConfigMap: ptr.To(object.Draw(t, "Spark")),
+			Type: v1beta2.SparkApplicationTypeScala, SparkVersion: "4.3.0", Image: new("spark"), MainClass: new("Pi"),
+			HadoopConfigMap: new(object.Draw(t, "Hadoop")), SparkConfigMap: new(object.Draw(t, "Spark")),
 			Monitoring: &v1beta2.MonitoringSpec{ExposeDriverMetrics: true, ExposeExecutorMetrics: true, Prometheus: &v1beta2.PrometheusSpec{JmxExporterJar: "/a.jar"}},
 			SparkConf:  map[string]string{},
 		}}

@@ -50,7 +50,7 @@ func (p *planner) webUI(driver *corev1.Pod) Exposure {
 	path, target := specPath.Child("sparkUIOptions"), sparkconf.UIPort(driver)
 	requested := ptr.Deref(p.app.Spec.SparkUIOptions, v1beta2.SparkUIConfiguration{})
 	options := v1beta2.DriverIngressConfiguration{
-		ServicePort: &target, ServicePortName: ptr.To(webUIPortName), ServiceType: requested.ServiceType,
+		ServicePort: &target, ServicePortName: new(webUIPortName), ServiceType: requested.ServiceType,
 		ServiceAnnotations: requested.ServiceAnnotations, ServiceLabels: requested.ServiceLabels,
 		IngressAnnotations: withAll(p.allowed(requested.IngressAnnotations), p.options.Ingress.Annotations), IngressTLS: p.options.Ingress.TLS,
 	}

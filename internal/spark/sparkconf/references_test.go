@@ -1,6 +1,7 @@
 package sparkconf
 
 import (
+	"maps"
 	"strings"
 	"testing"
 )
@@ -22,9 +23,7 @@ func TestReferencesAreReplacedWithinBounds(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			props := Properties{"key": test.value}
-			for key, value := range test.others {
-				props[key] = value
-			}
+			maps.Copy(props, test.others)
 			r := NewReader(props, "4.0.0")
 			_, got, _ := r.Text("key")
 			if test.refused == "" {

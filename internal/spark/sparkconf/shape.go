@@ -81,9 +81,7 @@ func (s *settings) blockManagerPort() int {
 }
 
 func addAll(to, from corev1.ResourceList) {
-	for name, quantity := range from {
-		to[name] = quantity
-	}
+	maps.Copy(to, from)
 }
 
 // memoryMiB returns the total memory of an executor: heap, overhead, off-heap memory and Python worker memory.

@@ -1,6 +1,7 @@
 package sparkconf
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -18,9 +19,7 @@ func parseTemplate(t *testing.T, text string, props Properties, in Inputs) (Appl
 		t.Fatal(err)
 	}
 	all := Properties{templateKey: "/opt/spark/pod-template/pod-spec-template.yml"}
-	for key, value := range props {
-		all[key] = value
-	}
+	maps.Copy(all, props)
 	in.Template = template
 	return Parse(all, in)
 }

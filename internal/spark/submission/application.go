@@ -6,7 +6,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -62,6 +61,6 @@ type Objects struct {
 // Own sets the created driver pod as the owner of an object.
 func Own(object Object, driver *corev1.Pod) {
 	object.SetOwnerReferences([]metav1.OwnerReference{{
-		APIVersion: "v1", Kind: "Pod", Name: driver.Name, UID: driver.UID, Controller: ptr.To(true),
+		APIVersion: "v1", Kind: "Pod", Name: driver.Name, UID: driver.UID, Controller: new(true),
 	}})
 }

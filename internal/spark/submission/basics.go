@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -149,7 +148,7 @@ func (b *builder) privileges() {
 	if b.container.SecurityContext == nil {
 		b.container.SecurityContext = &corev1.SecurityContext{}
 	}
-	b.container.SecurityContext.AllowPrivilegeEscalation = ptr.To(b.conf.Boolean(keyEscalation, b.conf.Boolean(keyEscalationBoth, false)))
+	b.container.SecurityContext.AllowPrivilegeEscalation = new(b.conf.Boolean(keyEscalation, b.conf.Boolean(keyEscalationBoth, false)))
 }
 
 // oneOf reads a setting that must have one of the given values. The first value is the default.

@@ -1,6 +1,7 @@
 package submission
 
 import (
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -99,9 +100,7 @@ func (b *builder) steps() []step {
 func newBuilder(app Application, id Identity, props sparkconf.Properties) *builder {
 	conf := sparkconf.NewReader(props, app.SparkVersion)
 	b := &builder{app: app, id: id, conf: conf, line: lineOf(conf), stored: sparkconf.Properties{}}
-	for key, value := range props {
-		b.stored[key] = value
-	}
+	maps.Copy(b.stored, props)
 	b.prefix = namePrefix(props[keyAppName], id.UniqueID)
 	b.namespace = "default"
 	if _, namespace, found := conf.Text(keyNamespace); found {

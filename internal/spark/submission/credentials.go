@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 //nolint:gosec // These are names of settings, not credentials.
@@ -45,7 +44,7 @@ func (b *builder) credentials() {
 	name := b.prefix + "-kubernetes-credentials"
 	b.owned = append(b.owned, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: b.namespace},
-		Immutable:  ptr.To(true),
+		Immutable:  new(true),
 		Data:       map[string][]byte{tokenInCredentials: []byte(token)},
 	})
 	b.mount(secretVolume(credentialsVolume, name), corev1.VolumeMount{MountPath: credentialsDir})

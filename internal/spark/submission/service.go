@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -59,7 +58,7 @@ func (b *builder) ports() []port {
 		ports = append(ports, port{name: "spark-connect", key: keyConnectPort, inPod: connect, inService: connect})
 	}
 	if b.line.connectProtocol {
-		ports[3].protocol = ptr.To("grpc")
+		ports[3].protocol = new("grpc")
 	}
 	return ports
 }
@@ -84,7 +83,7 @@ func (b *builder) service() {
 		},
 		Spec: corev1.ServiceSpec{
 			ClusterIP:      corev1.ClusterIPNone,
-			IPFamilyPolicy: ptr.To(corev1.IPFamilyPolicy(b.oneOf(keyFamilyPolicy, "SingleStack", "PreferDualStack", "RequireDualStack"))),
+			IPFamilyPolicy: new(corev1.IPFamilyPolicy(b.oneOf(keyFamilyPolicy, "SingleStack", "PreferDualStack", "RequireDualStack"))),
 			Selector:       b.labels,
 		},
 	}

@@ -3,7 +3,6 @@ package submission
 import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -36,7 +35,7 @@ func (b *builder) executorTemplate() {
 func (b *builder) configMap(name string, data map[string]string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: b.namespace},
-		Immutable:  ptr.To(true),
+		Immutable:  new(true),
 		Data:       data,
 	}
 }

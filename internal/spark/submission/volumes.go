@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -135,7 +134,7 @@ func (b *builder) volumeSource(v volume, index int) corev1.VolumeSource {
 	}
 	source := &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMedium(v.options["options.medium"])}
 	if _, set := v.options["options.sizeLimit"]; set {
-		source.SizeLimit = ptr.To(b.size(v))
+		source.SizeLimit = new(b.size(v))
 	}
 	return corev1.VolumeSource{EmptyDir: source}
 }

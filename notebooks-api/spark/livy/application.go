@@ -74,7 +74,7 @@ func (a *API) application(ctx context.Context, r *Application) (*sparkv1beta2.Sp
 	spec.Driver.Memory, spec.Driver.Cores = optional(string(r.DriverMemory)), optional(int32(r.DriverCores))
 	spec.Executor.Memory, spec.Executor.Cores = optional(string(r.ExecutorMemory)), optional(int32(r.ExecutorCores))
 	if r.NumExecutors != nil {
-		spec.Executor.Instances = ptr.To(int32(*r.NumExecutors))
+		spec.Executor.Instances = new(int32(*r.NumExecutors))
 	}
 	if queue := cmp.Or(string(r.Queue), conf[queueKey]); queue != "" {
 		app.Labels[v1alpha1.QueueLabel] = queue

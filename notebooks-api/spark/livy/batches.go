@@ -10,7 +10,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/notebooks-api/jobs"
@@ -79,7 +78,7 @@ func (a *API) createBatch(ctx context.Context, r *CreateRequest) (*BatchResponse
 		return nil, err
 	}
 	app.Spec.Type = applicationType(string(request.File))
-	app.Spec.MainApplicationFile, app.Spec.MainClass = ptr.To(string(request.File)), optional(string(request.ClassName))
+	app.Spec.MainApplicationFile, app.Spec.MainClass = new(string(request.File)), optional(string(request.ClassName))
 	app.Spec.Arguments = texts(request.Args)
 	job, id, err := a.submit(ctx, app, v1alpha1.LivyBatchLabel, r.Key)
 	if err != nil {

@@ -67,8 +67,7 @@ func livyNotFound(err error, id int32) error {
 }
 
 func statusOf(err error) int {
-	var p *problem.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		return p.Status
 	}
 	return 0

@@ -16,7 +16,6 @@ import (
 	"github.com/kubeflow/spark-operator/v2/pkg/common"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/notebooks-api/jobs"
@@ -167,7 +166,7 @@ func (a *API) createSession(ctx context.Context, r *CreateRequest) (*SessionResp
 		return nil, err
 	}
 	app.Annotations = map[string]string{v1alpha1.InfrastructureRetriesAnnotation: "0"} // A restarted driver would have lost its variables.
-	app.Spec.Type, app.Spec.MainApplicationFile = sparkv1beta2.SparkApplicationTypePython, ptr.To("local://"+programDir+"/"+programFile)
+	app.Spec.Type, app.Spec.MainApplicationFile = sparkv1beta2.SparkApplicationTypePython, new("local://"+programDir+"/"+programFile)
 	app.Spec.Arguments, app.Spec.Driver.Template = []string{string(arguments)}, driverTemplate()
 	job, id, err := a.submit(ctx, app, v1alpha1.LivySessionLabel, r.Key)
 	if err != nil {

@@ -76,7 +76,7 @@ func (a *API) get(ctx context.Context, r *One) (*Response, error) {
 	switch o := job.Object.(type) {
 	case *batchv1.Job:
 		total := ptr.Deref(o.Spec.Completions, ptr.Deref(o.Spec.Parallelism, 1))
-		return &Response{Progress{Pods: &Count{int64(o.Status.Succeeded), int64(total), ptr.To(int64(o.Status.Failed))}}}, nil
+		return &Response{Progress{Pods: &Count{int64(o.Status.Succeeded), int64(total), new(int64(o.Status.Failed))}}}, nil
 	case *kubeflow.TFJob:
 		return &Response{Progress{Pods: replicas(o, job.Wanted), Unknown: "a TFJob does not report its training steps; see its log"}}, nil
 	}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	"muster.sh/muster/api/v1alpha1"
 )
 
@@ -207,7 +205,7 @@ func Attempts(status *v1alpha1.AlertRuleStatus) []Attempt {
 func (a Attempt) Record(at time.Time, err error, permanent bool) {
 	d := a.Delivery
 	d.Attempts++
-	d.Time, d.Result, d.Message = ptr.To(stamp(at)), v1alpha1.DeliverySent, ""
+	d.Time, d.Result, d.Message = new(stamp(at)), v1alpha1.DeliverySent, ""
 	if err == nil {
 		return
 	}

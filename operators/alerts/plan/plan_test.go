@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/metrics/workloadmetrics"
@@ -46,7 +45,7 @@ func newWorld(t *testing.T, metric string) *world {
 	return w
 }
 
-func (w *world) setThreshold(text string) { w.rule.Spec.Threshold = ptr.To(intstr.FromString(text)) }
+func (w *world) setThreshold(text string) { w.rule.Spec.Threshold = new(intstr.FromString(text)) }
 
 func (w *world) set(name string, value float64, firing bool) {
 	w.workloads[types.UID(name)] = Workload{Name: "service/" + name, Value: value, HasValue: true, Firing: firing}
@@ -222,7 +221,7 @@ func TestARepeatedMessageHasTheSameID(t *testing.T) {
 
 func TestASilenceDefersTheNotification(t *testing.T) {
 	w := newWorld(t, "memory")
-	w.rule.Spec.SilencedUntil = ptr.To(metav1.NewTime(w.now.Add(time.Hour)))
+	w.rule.Spec.SilencedUntil = new(metav1.NewTime(w.now.Add(time.Hour)))
 	w.set("shop", 60, true)
 	w.set("cart", 60, true)
 	w.expect("Firing")

@@ -108,8 +108,7 @@ func Post(ctx context.Context, client *http.Client, to, id string, body []byte) 
 	request.Header.Set("User-Agent", "muster-operators")
 	request.Header.Set("Webhook-Id", id)
 	response, err := client.Do(request)
-	var urlErr *url.Error // The text of a url.Error includes the URL, which may contain a password.
-	if errors.As(err, &urlErr) {
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		err = urlErr.Err
 	}
 	return response, err

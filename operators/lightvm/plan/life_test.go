@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
@@ -90,7 +89,7 @@ func TestAMachineThatHasNotStartedFollowsItsSpec(t *testing.T) {
 	for name, correct := range map[string]func(*v1alpha1.LightVMSpec){
 		"image":       func(s *v1alpha1.LightVMSpec) { s.Image = "m:2" },
 		"keys":        func(s *v1alpha1.LightVMSpec) { s.SSHKeys = "keys" },
-		"class":       func(s *v1alpha1.LightVMSpec) { s.Disk.StorageClassName = ptr.To("fast") },
+		"class":       func(s *v1alpha1.LightVMSpec) { s.Disk.StorageClassName = new("fast") },
 		"pull secret": func(s *v1alpha1.LightVMSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}} },
 		"toleration":  func(s *v1alpha1.LightVMSpec) { s.Tolerations = []corev1.Toleration{{Key: "gpu"}} },
 		"queue":       func(s *v1alpha1.LightVMSpec) { s.Queue = "other" },
@@ -158,7 +157,7 @@ func TestAnEvictionIsReported(t *testing.T) {
 	vm := machineOf("m:1")
 	pod := podOf(vm, time.Hour, runs(time.Hour, true))
 	vm.Status = Next(vm, pod, Options{}, now).Status
-	pod.DeletionTimestamp = ptr.To(ago(0))
+	pod.DeletionTimestamp = new(ago(0))
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Message: "Eviction API: evicting"}}
 	if event := Next(vm, pod, Options{}, now).Event; event == nil || event.Reason != "LightVMRestarted" {
 		t.Errorf("got event %+v", event)

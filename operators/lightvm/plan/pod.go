@@ -67,8 +67,8 @@ func Pod(vm *v1alpha1.LightVM, o Options) *corev1.Pod {
 			NodeSelector: s.NodeSelector, Tolerations: s.Tolerations, ImagePullSecrets: s.ImagePullSecrets,
 			RestartPolicy: corev1.RestartPolicyNever, TerminationGracePeriodSeconds: ptr.To[int64](shutdown),
 			// Root in the VM is an unprivileged user on the node.
-			HostUsers:                    ptr.To(false),
-			AutomountServiceAccountToken: ptr.To(false), EnableServiceLinks: ptr.To(false),
+			HostUsers:                    new(false),
+			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			SecurityContext: &corev1.PodSecurityContext{SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 			InitContainers:  []corev1.Container{installer(cmp.Or(o.Image, Image(vm, o)))},
 			Containers:      []corev1.Container{machine(vm, o)},
@@ -136,7 +136,7 @@ func installer(image string) corev1.Container {
 		Resources: corev1.ResourceRequirements{Requests: resources, Limits: resources},
 		SecurityContext: &corev1.SecurityContext{
 			RunAsUser: ptr.To[int64](0), RunAsGroup: ptr.To[int64](0),
-			AllowPrivilegeEscalation: ptr.To(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+			AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 		},
 		VolumeMounts: []corev1.VolumeMount{{Name: "muster", MountPath: vmpod.ProgramDir}},
 	}

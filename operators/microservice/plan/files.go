@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 )
@@ -126,5 +125,5 @@ func Files(ms *v1alpha1.Microservice, v *Version, owner metav1.OwnerReference) *
 	if owner.UID != "" {
 		metadata.OwnerReferences = []metav1.OwnerReference{owner}
 	}
-	return &corev1.ConfigMap{ObjectMeta: metadata, Data: data, Immutable: ptr.To(true)}
+	return &corev1.ConfigMap{ObjectMeta: metadata, Data: data, Immutable: new(true)}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/pod/logsource"
@@ -44,7 +43,7 @@ func withLogFiles(pod *corev1.PodSpec, files []v1alpha1.LogFile, musterImage str
 		Name: "muster", Image: cmp.Or(musterImage, main.Image), Command: []string{vmpod.Program, "install", followerDir},
 	}, binary)
 	pod.InitContainers[0].SecurityContext = &corev1.SecurityContext{
-		AllowPrivilegeEscalation: ptr.To(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+		AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 	}
 	var paths []string
 	for _, file := range files {

@@ -107,11 +107,11 @@ func Autoscaler(ms *v1alpha1.Microservice) *autoscalingv2.HorizontalPodAutoscale
 			ScaleTargetRef: autoscalingv2.CrossVersionObjectReference{
 				APIVersion: v1alpha1.GroupVersion.String(), Kind: "Microservice", Name: ms.Name,
 			},
-			MinReplicas: ptr.To(max(auto.Min, 1)), MaxReplicas: auto.Max,
+			MinReplicas: new(max(auto.Min, 1)), MaxReplicas: auto.Max,
 			Metrics: []autoscalingv2.MetricSpec{{Type: autoscalingv2.ResourceMetricSourceType, Resource: &autoscalingv2.ResourceMetricSource{
 				Name: corev1.ResourceCPU,
 				Target: autoscalingv2.MetricTarget{
-					Type: autoscalingv2.UtilizationMetricType, AverageUtilization: ptr.To(cmp.Or(auto.CPU, defaultCPUPercent)),
+					Type: autoscalingv2.UtilizationMetricType, AverageUtilization: new(cmp.Or(auto.CPU, defaultCPUPercent)),
 				},
 			}}},
 		},
@@ -139,7 +139,7 @@ func servicePorts(ports []v1alpha1.MicroservicePort) []corev1.ServicePort {
 		p := &ports[i]
 		port := corev1.ServicePort{Name: portName(p), Port: p.Port, Protocol: transport(p), TargetPort: intstr.FromString(portName(p))}
 		if p.Protocol == v1alpha1.MicroserviceGRPC {
-			port.AppProtocol = ptr.To("kubernetes.io/h2c")
+			port.AppProtocol = new("kubernetes.io/h2c")
 		}
 		all = append(all, port)
 	}

@@ -35,8 +35,8 @@ func first(ms *v1alpha1.Microservice) *Version {
 func TestPodsAreChargedAndDrain(t *testing.T) {
 	ms := shop(func(s *v1alpha1.MicroserviceSpec) {
 		s.Files = []v1alpha1.MicroserviceFile{
-			{Path: "/etc/a", Content: ptr.To("a")}, {Path: "/etc/key", Secret: &v1alpha1.MicroserviceKey{Name: "tls", Key: "key"}},
-			{Path: "/etc/cert", Secret: &v1alpha1.MicroserviceKey{Name: "tls", Key: "cert"}}, {Path: "/etc/b", Content: ptr.To("b")},
+			{Path: "/etc/a", Content: new("a")}, {Path: "/etc/key", Secret: &v1alpha1.MicroserviceKey{Name: "tls", Key: "key"}},
+			{Path: "/etc/cert", Secret: &v1alpha1.MicroserviceKey{Name: "tls", Key: "cert"}}, {Path: "/etc/b", Content: new("b")},
 		}
 	})
 	pod := Deployments(ms, &RolloutPlan{Serving: first(ms)}, options)[0].Spec.Template
@@ -104,7 +104,7 @@ func TestAVersionIsNewWhenItsPodsWouldDiffer(t *testing.T) {
 		"the image":          {func(s *v1alpha1.MicroserviceSpec) { s.Image = "shop:2" }, true},
 		"a variable":         {func(s *v1alpha1.MicroserviceSpec) { s.Env = []corev1.EnvVar{{Name: "A"}} }, true},
 		"a file": {func(s *v1alpha1.MicroserviceSpec) {
-			s.Files = []v1alpha1.MicroserviceFile{{Path: "/a", Content: ptr.To("")}}
+			s.Files = []v1alpha1.MicroserviceFile{{Path: "/a", Content: new("")}}
 		}, true},
 	} {
 		v, isNew := Latest(shop(tc.change), history, 1)
@@ -188,7 +188,7 @@ func TestHostBelongsToOneRoute(t *testing.T) {
 		"another path in another namespace":     {nil, func(r *gatewayv1.HTTPRoute) { withPath(r, "/api") }, true},
 		"a path of a newer route":               {withPath(now.DeepCopy(), "/api"), func(r *gatewayv1.HTTPRoute) { r.Namespace, r.CreationTimestamp = "team", at(9) }, true},
 		"another listener":                      {nil, func(r *gatewayv1.HTTPRoute) { r.Spec.ParentRefs[0].SectionName = ptr.To[gatewayv1.SectionName]("http") }, true},
-		"a redirect to HTTPS":                   {nil, redirect(gatewayv1.HTTPRequestRedirectFilter{Scheme: ptr.To("https")}), false},
+		"a redirect to HTTPS":                   {nil, redirect(gatewayv1.HTTPRequestRedirectFilter{Scheme: new("https")}), false},
 		"a redirect to another host":            {nil, redirect(gatewayv1.HTTPRequestRedirectFilter{Hostname: ptr.To[gatewayv1.PreciseHostname]("a")}), true},
 		"the route itself":                      {now, func(r *gatewayv1.HTTPRoute) { r.Namespace, r.Name = "team", "shop" }, false},
 	} {

@@ -37,11 +37,11 @@ func template(ms *v1alpha1.Microservice, v *Version, track string, o *Options) c
 		ObjectMeta: metav1.ObjectMeta{Labels: trackLabels(ms, track), Annotations: gangmeta.WithFlavors(spec.PodAnnotations, ms.Annotations)},
 		Spec: corev1.PodSpec{
 			SchedulerName: o.SchedulerName, PriorityClassName: ms.Spec.PriorityClassName,
-			ServiceAccountName: spec.ServiceAccountName, AutomountServiceAccountToken: ptr.To(spec.ServiceAccountName != ""),
+			ServiceAccountName: spec.ServiceAccountName, AutomountServiceAccountToken: new(spec.ServiceAccountName != ""),
 			// Also set the deprecated field. Otherwise the API server would fill it, and would copy it back to
 			// serviceAccountName when a user removes serviceAccountName.
 			DeprecatedServiceAccount: spec.ServiceAccountName,
-			EnableServiceLinks:       ptr.To(false), // Service links add environment variables for every Service in the namespace.
+			EnableServiceLinks:       new(false), // Service links add environment variables for every Service in the namespace.
 			ImagePullSecrets:         spec.ImagePullSecrets, NodeSelector: spec.NodeSelector, Tolerations: spec.Tolerations,
 			SecurityContext: podSecurity(spec), Containers: []corev1.Container{container(spec, volumes)}, Volumes: volumes.all,
 			TerminationGracePeriodSeconds: spec.TerminationGracePeriodSeconds,
@@ -77,7 +77,7 @@ func container(spec *v1alpha1.MicroserviceVersion, volumes *volumes) corev1.Cont
 		Name: Container, Image: spec.Image, Command: spec.Command, Args: spec.Args, Env: spec.Env,
 		EnvFrom: spec.EnvFrom, Resources: spec.Resources,
 		ReadinessProbe: spec.ReadinessProbe, LivenessProbe: spec.LivenessProbe, StartupProbe: spec.StartupProbe, VolumeMounts: volumes.mounts,
-		SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: ptr.To(false)},
+		SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false)},
 		// The end of the log best explains why the application failed.
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 	}

@@ -43,9 +43,9 @@ func Route(ms *v1alpha1.Microservice, c *RolloutPlan, o *Options) *gatewayv1.HTT
 	if len(ms.Spec.Hosts) == 0 || gateway == nil || port == nil {
 		return nil
 	}
-	parent := gatewayv1.ParentReference{Name: gatewayv1.ObjectName(gateway.Name), Namespace: ptr.To(gatewayv1.Namespace(gateway.Namespace))}
+	parent := gatewayv1.ParentReference{Name: gatewayv1.ObjectName(gateway.Name), Namespace: new(gatewayv1.Namespace(gateway.Namespace))}
 	if gateway.Listener != "" {
-		parent.SectionName = ptr.To(gatewayv1.SectionName(gateway.Listener))
+		parent.SectionName = new(gatewayv1.SectionName(gateway.Listener))
 	}
 	backends := []gatewayv1.HTTPBackendRef{backend(ms.Name, port.Port, fullWeight-c.Weight)}
 	if c.Next != nil {
@@ -69,7 +69,7 @@ func Route(ms *v1alpha1.Microservice, c *RolloutPlan, o *Options) *gatewayv1.HTT
 	}
 	for _, path := range ms.Spec.Paths {
 		route.Spec.Rules[0].Matches = append(route.Spec.Rules[0].Matches, gatewayv1.HTTPRouteMatch{
-			Path: &gatewayv1.HTTPPathMatch{Type: ptr.To(gatewayv1.PathMatchPathPrefix), Value: ptr.To(string(path))},
+			Path: &gatewayv1.HTTPPathMatch{Type: ptr.To(gatewayv1.PathMatchPathPrefix), Value: new(string(path))},
 		})
 	}
 	return route
@@ -92,7 +92,7 @@ func WithoutCanaryTraffic(ms *v1alpha1.Microservice, stored *gatewayv1.HTTPRoute
 	for i := range route.Spec.Rules {
 		for j := range route.Spec.Rules[i].BackendRefs {
 			b := &route.Spec.Rules[i].BackendRefs[j]
-			b.Weight = ptr.To(weights[string(b.Name)])
+			b.Weight = new(weights[string(b.Name)])
 		}
 	}
 	return route

@@ -51,9 +51,9 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 		Spec: corev1.PodSpec{
 			SchedulerName: o.SchedulerName, RestartPolicy: corev1.RestartPolicyNever, PriorityClassName: s.PriorityClassName,
 			NodeSelector: s.NodeSelector, Tolerations: s.Tolerations, SecurityContext: podSecurity(s),
-			ServiceAccountName: s.ServiceAccountName, AutomountServiceAccountToken: ptr.To(s.ServiceAccountName != "" || s.Spark != nil),
+			ServiceAccountName: s.ServiceAccountName, AutomountServiceAccountToken: new(s.ServiceAccountName != "" || s.Spark != nil),
 			ImagePullSecrets:   s.ImagePullSecrets,
-			EnableServiceLinks: ptr.To(false), // Service links add environment variables for every Service in the namespace.
+			EnableServiceLinks: new(false), // Service links add environment variables for every Service in the namespace.
 			Containers:         []corev1.Container{container(nb, s, o)},
 			Volumes: []corev1.Volume{
 				{Name: "home", VolumeSource: homeVolume(nb, s)},
@@ -91,7 +91,7 @@ func podSecurity(s *v1alpha1.NotebookSettings) *corev1.PodSecurityContext {
 		return s.SecurityContext
 	}
 	return &corev1.PodSecurityContext{
-		FSGroup: ptr.To(int64(usersGroup)), FSGroupChangePolicy: ptr.To(corev1.FSGroupChangeOnRootMismatch),
+		FSGroup: new(int64(usersGroup)), FSGroupChangePolicy: ptr.To(corev1.FSGroupChangeOnRootMismatch),
 		SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 	}
 }

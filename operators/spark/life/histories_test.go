@@ -55,7 +55,7 @@ func (w *world) operate(mortal bool) {
 		if dies() {
 			return
 		}
-		w.pods[driver.Name].DeletionTimestamp = ptr.To(metav1.NewTime(w.now))
+		w.pods[driver.Name].DeletionTimestamp = new(metav1.NewTime(w.now))
 	}
 	if !step.Submit || dies() {
 		return
@@ -118,7 +118,7 @@ func (w *world) lose() {
 	w.lost++
 	if pod := w.pods[name]; pod.Spec.NodeName != silentNode && rapid.Bool().Draw(w.t, "silent") {
 		pod.Spec.NodeName = silentNode
-		pod.DeletionTimestamp = ptr.To(metav1.NewTime(w.now))
+		pod.DeletionTimestamp = new(metav1.NewTime(w.now))
 		return
 	}
 	delete(w.pods, name)
@@ -129,12 +129,12 @@ func (w *world) edit() {
 	w.app.Generation++
 	switch rapid.IntRange(0, 3).Draw(w.t, "edit") {
 	case 0:
-		w.app.Spec.Suspend = ptr.To(!ptr.Deref(w.app.Spec.Suspend, false))
+		w.app.Spec.Suspend = new(!ptr.Deref(w.app.Spec.Suspend, false))
 	case 1:
 		w.app.Spec.Arguments, w.edited = append(w.app.Spec.Arguments, "more"), true
 	case 2:
 		w.edited = true
-		w.app.Spec.Driver.PodName = ptr.To(rapid.SampledFrom([]string{"one", "two"}).Draw(w.t, "name"))
+		w.app.Spec.Driver.PodName = new(rapid.SampledFrom([]string{"one", "two"}).Draw(w.t, "name"))
 	default:
 		w.app.Spec.RestartPolicy = v1beta2.RestartPolicy{
 			Type:             rapid.SampledFrom([]v1beta2.RestartPolicyType{v1beta2.RestartPolicyNever, v1beta2.RestartPolicyOnFailure, v1beta2.RestartPolicyAlways}).Draw(w.t, "policy"),

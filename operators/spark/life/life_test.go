@@ -71,7 +71,7 @@ func annotated(key, value string) func(*v1beta2.SparkApplication) {
 	return func(app *v1beta2.SparkApplication) { app.Annotations = map[string]string{key: value} }
 }
 
-func suspend(app *v1beta2.SparkApplication) { app.Spec.Suspend = ptr.To(true) }
+func suspend(app *v1beta2.SparkApplication) { app.Spec.Suspend = new(true) }
 
 func TestStates(t *testing.T) {
 	none := func(*v1beta2.SparkApplication) []*corev1.Pod { return nil }
@@ -160,7 +160,7 @@ func TestStates(t *testing.T) {
 		"a driver that was deleted": {
 			app: submitted(v1beta2.ApplicationStateRunning, nil), drivers: with(corev1.PodFailed, func(pod *corev1.Pod) {
 				exited(143)(pod)
-				pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
+				pod.DeletionTimestamp = new(metav1.NewTime(now))
 			}), state: v1beta2.ApplicationStateFailing, message: "driver was deleted"},
 		"a driver that has just exited, and may still be reported as evicted": {
 			app: submitted(v1beta2.ApplicationStateRunning, nil), drivers: with(corev1.PodRunning, func(pod *corev1.Pod) {
@@ -196,7 +196,7 @@ func TestStates(t *testing.T) {
 				app := submitted(v1beta2.ApplicationStatePendingRerun, nil)
 				app.Status.SubmissionID = ""
 				return app
-			}(), drivers: with(corev1.PodFailed, func(pod *corev1.Pod) { pod.DeletionTimestamp = ptr.To(metav1.NewTime(now)) }),
+			}(), drivers: with(corev1.PodFailed, func(pod *corev1.Pod) { pod.DeletionTimestamp = new(metav1.NewTime(now)) }),
 			state: v1beta2.ApplicationStatePendingRerun, after: deletionPollInterval},
 		"a submission that failed is the end": {
 			app: submitted(v1beta2.ApplicationStateFailedSubmission, nil), drivers: none, state: v1beta2.ApplicationStateFailed},
@@ -234,7 +234,7 @@ func TestStates(t *testing.T) {
 				return app
 			}(), drivers: none, later: time.Minute, state: v1beta2.ApplicationStateCompleted, ends: true},
 		"an application that is being deleted is ignored": {
-			app: application(func(app *v1beta2.SparkApplication) { app.DeletionTimestamp = ptr.To(metav1.NewTime(now)) }), drivers: none,
+			app: application(func(app *v1beta2.SparkApplication) { app.DeletionTimestamp = new(metav1.NewTime(now)) }), drivers: none,
 			state: v1beta2.ApplicationStateNew},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -302,7 +302,7 @@ func TestExecutorsAreCountedWithinBounds(t *testing.T) {
 func TestFinalStatusIsWrittenOnce(t *testing.T) {
 	app := submitted(v1beta2.ApplicationStateRunning, nil)
 	leaving := corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "one", Labels: map[string]string{labelExecutorID: "1"}, DeletionTimestamp: ptr.To(metav1.NewTime(now))},
+		ObjectMeta: metav1.ObjectMeta{Name: "one", Labels: map[string]string{labelExecutorID: "1"}, DeletionTimestamp: new(metav1.NewTime(now))},
 		Status:     corev1.PodStatus{Phase: corev1.PodRunning},
 	}
 	drivers := driverOf(app, corev1.PodSucceeded, nil)

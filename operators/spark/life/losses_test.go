@@ -8,7 +8,6 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
@@ -44,11 +43,11 @@ func TestLostDriverIsRecordedOnce(t *testing.T) {
 		}), podloss.DriverLosses{}, nil},
 		"it exceeds its GPU share": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			pod.Status.Conditions = []corev1.PodCondition{{Type: nodeeviction.ShareExceededCondition, Status: corev1.ConditionTrue}}
-			pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
+			pod.DeletionTimestamp = new(metav1.NewTime(now))
 		}), podloss.DriverLosses{}, nil},
 		"it is deleted while it runs": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			exited(143)(pod)
-			pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
+			pod.DeletionTimestamp = new(metav1.NewTime(now))
 		}), podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
 		"it is gone":                       {func(*v1beta2.SparkApplication) []*corev1.Pod { return nil }, podloss.DriverLosses{}, &podloss.DriverLosses{Count: 1, Last: "this"}},
 		"it is not the first":              {driverIn(corev1.PodFailed, disrupted), podloss.DriverLosses{Count: 2, Last: "other"}, &podloss.DriverLosses{Count: 3, Last: "this"}},

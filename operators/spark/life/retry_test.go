@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/podloss"
@@ -50,7 +49,7 @@ func TestSuspensionCostsNothing(t *testing.T) {
 	begun := application(nil)
 	begun.Status = Next(Seen{App: begun, Now: now}).Status
 	first := begun.Status.SubmissionID
-	begun.Spec.Suspend = ptr.To(true)
+	begun.Spec.Suspend = new(true)
 	begun.Status = Next(Seen{App: begun, Now: now}).Status
 	if begun.Status.SubmissionAttempts != 0 {
 		t.Errorf("a submission that never ran counts as %d", begun.Status.SubmissionAttempts)

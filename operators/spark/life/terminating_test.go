@@ -8,12 +8,11 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 // leaving makes a pod a deleted driver on node-1 whose grace period has expired.
 func leaving(pod *corev1.Pod) {
-	pod.DeletionTimestamp, pod.Spec.NodeName = ptr.To(metav1.NewTime(now)), "node-1"
+	pod.DeletionTimestamp, pod.Spec.NodeName = new(metav1.NewTime(now)), "node-1"
 }
 
 func TestUnconfirmedDriverTermination(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 )
 
@@ -147,13 +146,13 @@ func TestHistories(t *testing.T) {
 			app.Spec.Schedule = rapid.SampledFrom([]string{"*/5 * * * *", "@hourly", "@every 7m", "30 1 * * *"}).Draw(t, "schedule")
 			app.Spec.TimeZone = rapid.SampledFrom([]string{"UTC", "Europe/Paris", "Asia/Kolkata"}).Draw(t, "zone")
 			app.Spec.ConcurrencyPolicy = rapid.SampledFrom(policies).Draw(t, "policy")
-			app.Spec.SuccessfulRunHistoryLimit = ptr.To(rapid.Int32Range(0, 2).Draw(t, "successful"))
-			app.Spec.FailedRunHistoryLimit = ptr.To(rapid.Int32Range(0, 2).Draw(t, "failed"))
+			app.Spec.SuccessfulRunHistoryLimit = new(rapid.Int32Range(0, 2).Draw(t, "successful"))
+			app.Spec.FailedRunHistoryLimit = new(rapid.Int32Range(0, 2).Draw(t, "failed"))
 		})}
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			switch rapid.IntRange(0, 9).Draw(t, "what") {
 			case 0:
-				w.app.Spec.Suspend = ptr.To(!suspended(w.app))
+				w.app.Spec.Suspend = new(!suspended(w.app))
 				w.rest()
 			case 1, 2:
 				w.live()

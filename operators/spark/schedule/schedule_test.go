@@ -27,7 +27,7 @@ func nightly(changes ...func(*v1beta2.ScheduledSparkApplication)) *v1beta2.Sched
 		ObjectMeta: metav1.ObjectMeta{Name: "pi", Namespace: "a", UID: "uid", CreationTimestamp: metav1.NewTime(created), Labels: map[string]string{"team": "x"}},
 		Spec:       v1beta2.ScheduledSparkApplicationSpec{Schedule: "0 2 * * *", TimeZone: "UTC"},
 	}
-	app.Spec.Template.MainClass = ptr.To("Pi")
+	app.Spec.Template.MainClass = new("Pi")
 	for _, change := range changes {
 		change(app)
 	}
@@ -49,7 +49,7 @@ func policy(p v1beta2.ConcurrencyPolicy) func(*v1beta2.ScheduledSparkApplication
 	return func(app *v1beta2.ScheduledSparkApplication) { app.Spec.ConcurrencyPolicy = p }
 }
 
-func suspend(app *v1beta2.ScheduledSparkApplication) { app.Spec.Suspend = ptr.To(true) }
+func suspend(app *v1beta2.ScheduledSparkApplication) { app.Spec.Suspend = new(true) }
 
 // run returns a run that started at the given time and is in the given state.
 func run(hours float64, state v1beta2.ApplicationStateType) *v1beta2.SparkApplication {
@@ -61,7 +61,7 @@ func run(hours float64, state v1beta2.ApplicationStateType) *v1beta2.SparkApplic
 
 func cancelled(hours float64) *v1beta2.SparkApplication {
 	run := run(hours, v1beta2.ApplicationStateSuspended)
-	run.Spec.Suspend, run.Annotations[v1alpha1.CancelledByAnnotation] = ptr.To(true), "ann"
+	run.Spec.Suspend, run.Annotations[v1alpha1.CancelledByAnnotation] = new(true), "ann"
 	return run
 }
 

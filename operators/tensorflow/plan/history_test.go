@@ -157,7 +157,7 @@ func (h *history) user(t *rapid.T) {
 	case "scale":
 		if workers := h.job.Spec.TFReplicaSpecs["Worker"]; workers != nil {
 			h.change(func(job *kubeflow.TFJob) {
-				job.Spec.TFReplicaSpecs["Worker"].Replicas = ptr.To(rapid.Int32Range(1, 4).Draw(t, "workers"))
+				job.Spec.TFReplicaSpecs["Worker"].Replicas = new(rapid.Int32Range(1, 4).Draw(t, "workers"))
 			})
 		}
 	}

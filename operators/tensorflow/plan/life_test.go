@@ -254,7 +254,7 @@ func TestAJobThatWaitsForOthersHasNoPods(t *testing.T) {
 }
 
 func TestAJobOfAnotherControllerIsLeftAlone(t *testing.T) {
-	w := newWorld(newJob("Worker=1", func(job *kubeflow.TFJob) { job.Spec.RunPolicy.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue") }))
+	w := newWorld(newJob("Worker=1", func(job *kubeflow.TFJob) { job.Spec.RunPolicy.ManagedBy = new("kueue.x-k8s.io/multikueue") }))
 	if p := w.plan(); !quiet(p) || len(p.Status.Conditions) > 0 {
 		t.Errorf("it is planned: %+v", p)
 	}

@@ -89,7 +89,7 @@ func TestNothingThatCanBeStoredPanics(t *testing.T) {
 			job.Spec.TFReplicaSpecs[kubeflow.ReplicaType(word.Draw(t, "kind"))] = spec
 		}
 		policy := &job.Spec.RunPolicy
-		policy.CleanPodPolicy = ptr.To(kubeflow.CleanPodPolicy(word.Draw(t, "clean")))
+		policy.CleanPodPolicy = new(kubeflow.CleanPodPolicy(word.Draw(t, "clean")))
 		policy.BackoffLimit, policy.TTLSecondsAfterFinished = number.Draw(t, "backoff"), number.Draw(t, "ttl")
 		policy.SchedulingPolicy = &kubeflow.SchedulingPolicy{MinAvailable: number.Draw(t, "minimum")}
 		job.Annotations = map[string]string{"muster.sh/restarts": rapid.SampledFrom([]string{"", "{", `{"count":-3}`, `{"pods":[""]}`}).Draw(t, "restarts")}

@@ -26,7 +26,7 @@ func newJob(roles string, changes ...func(*kubeflow.TFJob)) *kubeflow.TFJob {
 		ObjectMeta: metav1.ObjectMeta{Name: "train", Namespace: "ns", UID: "job"},
 		Spec:       kubeflow.TFJobSpec{TFReplicaSpecs: map[kubeflow.ReplicaType]*kubeflow.ReplicaSpec{}},
 	}
-	for _, role := range strings.Fields(roles) {
+	for role := range strings.FieldsSeq(roles) {
 		var n int32
 		kind, count, _ := strings.Cut(role, "=")
 		if _, err := fmt.Sscan(count, &n); err != nil {

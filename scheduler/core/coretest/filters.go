@@ -43,9 +43,7 @@ func (w *World) placed() map[gang.PodID]string {
 			nodes[id] = c.node
 		}
 	}
-	for id, node := range w.Bound {
-		nodes[id] = node
-	}
+	maps.Copy(nodes, w.Bound)
 	return nodes
 }
 

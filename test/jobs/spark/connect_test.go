@@ -109,7 +109,7 @@ func (s *fixture) sparkConnect(a application) *v1alpha1.SparkConnect {
 	conn := &v1alpha1.SparkConnect{
 		ObjectMeta: metav1.ObjectMeta{Name: a.name, Namespace: namespace},
 		Spec: v1alpha1.SparkConnectSpec{
-			SparkVersion: s.spark.Dist.Version, Image: ptr.To(s.spark.Dist.ImageName), SparkConf: map[string]string{},
+			SparkVersion: s.spark.Dist.Version, Image: new(s.spark.Dist.ImageName), SparkConf: map[string]string{},
 			Executor: v1alpha1.ExecutorSpec{Instances: ptr.To[int32](full)},
 		},
 	}

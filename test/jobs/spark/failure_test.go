@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/test/testcluster"
@@ -16,7 +15,7 @@ func lastWords(s *scenario) {
 	a := application{name: "misspelt-program", executors: 1}
 	s.prepare(a)
 	apps, app := s.SparkClient(s.T), s.sparkApplication(a)
-	app.Spec.MainApplicationFile = ptr.To("local://" + s.inPods("misspelt.py"))
+	app.Spec.MainApplicationFile = new("local://" + s.inPods("misspelt.py"))
 	s.must(apps.Create(s.ctx, app))
 	failed := testcluster.AwaitSparkApplication(s.ctx, s.T, apps, client.ObjectKeyFromObject(app), v1beta2.ApplicationStateFailed)
 	const words = "misspelt.py': [Errno 2] No such file"

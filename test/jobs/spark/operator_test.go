@@ -78,7 +78,7 @@ func (s *fixture) sparkApplication(a application) *v1beta2.SparkApplication {
 		ObjectMeta: metav1.ObjectMeta{Name: a.name, Namespace: namespace},
 		Spec: v1beta2.SparkApplicationSpec{
 			Type: v1beta2.SparkApplicationTypePython, Mode: v1beta2.DeployModeCluster, SparkVersion: s.spark.Dist.Version,
-			MainApplicationFile: ptr.To("local://" + s.inPods("parts.py")), Arguments: s.arguments(a),
+			MainApplicationFile: new("local://" + s.inPods("parts.py")), Arguments: s.arguments(a),
 			SparkConf: map[string]string{},
 		},
 	}

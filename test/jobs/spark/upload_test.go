@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/dev/localcluster"
@@ -29,7 +28,7 @@ func uploaded(s *scenario) {
 	s.prepare(a)
 	app := s.sparkApplication(a)
 	app.APIVersion, app.Kind = v1beta2.SchemeGroupVersion.String(), "SparkApplication"
-	app.Spec.MainApplicationFile = ptr.To(user.upload("März, parts 1.py", filepath.Join("testdata", "parts.py")))
+	app.Spec.MainApplicationFile = new(user.upload("März, parts 1.py", filepath.Join("testdata", "parts.py")))
 	app.Spec.Deps.PyFiles = []string{user.upload("ask too.py", filepath.Join("testdata", "ask.py"))}
 	app.Spec.SparkConf["spark.ui.enabled"] = "true"
 	manifest, err := json.Marshal(app)

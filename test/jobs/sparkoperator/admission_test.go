@@ -34,19 +34,19 @@ var invalidSpecs = map[string]struct {
 	"client mode":             {func(s *spec) { s.Mode = v1beta2.DeployModeClient }, "mode: is not supported; use cluster"},
 	"unsupported version":     {func(s *spec) { s.SparkVersion = "2.4.8" }, "sparkVersion: is not a supported Spark version; use one of 3.5, "},
 	"no class":                {func(s *spec) { s.MainClass = nil }, "mainClass: is not set, and the operator cannot read the jar; name the class"},
-	"main file on the client": {func(s *spec) { s.MainApplicationFile = ptr.To("/pi.jar") }, "mainApplicationFile: is not in the image; use local://"},
+	"main file on the client": {func(s *spec) { s.MainApplicationFile = new("/pi.jar") }, "mainApplicationFile: is not in the image; use local://"},
 	"jar on the client":       {func(s *spec) { s.Deps.Jars = []string{"local:///a.jar", "file:/b.jar"} }, "deps.jars: has a file that is not in the image"},
-	"fractional memory": {func(s *spec) { s.Driver.Memory = ptr.To("1.5g") },
+	"fractional memory": {func(s *spec) { s.Driver.Memory = new("1.5g") },
 		"driver.memory: is not a size that Spark accepts; use a whole number with one of the units k, m, g or t, such as 1536m"},
-	"unknown unit":      {func(s *spec) { s.Executor.MemoryOverhead = ptr.To("1x") }, "executor.memoryOverhead: is not a size"},
-	"non-numeric cores": {func(s *spec) { s.Executor.CoreRequest = ptr.To("half") }, "executor.coreRequest: is not a CPU quantity; use a value such as 500m or 2"},
+	"unknown unit":      {func(s *spec) { s.Executor.MemoryOverhead = new("1x") }, "executor.memoryOverhead: is not a size"},
+	"non-numeric cores": {func(s *spec) { s.Executor.CoreRequest = new("half") }, "executor.coreRequest: is not a CPU quantity; use a value such as 500m or 2"},
 	"invalid GPU name":  {func(s *spec) { s.Executor.GPU = &v1beta2.GPUSpec{Name: "gpu", Quantity: 1} }, "executor.gpu.name: is not the name of a resource"},
 	"conflicting selectors": {func(s *spec) {
 		s.NodeSelector, s.Driver.NodeSelector = map[string]string{"a": "b"}, map[string]string{"a": "b"}
 	}, "nodeSelector: may not be set"},
 	"master is set":       {func(s *spec) { s.SparkConf["spark.master"] = "local" }, "sparkConf[spark.master]: is reserved for the operator; remove it"},
 	"different namespace": {func(s *spec) { s.SparkConf["spark.kubernetes.namespace"] = "other" }, "sparkConf[spark.kubernetes.namespace]: is not the application's"},
-	"unknown scheduler":   {func(s *spec) { s.BatchScheduler = ptr.To("slurm") }, "batchScheduler: is not supported; use muster, or omit the field"},
+	"unknown scheduler":   {func(s *spec) { s.BatchScheduler = new("slurm") }, "batchScheduler: is not supported; use muster, or omit the field"},
 	"OnDemand claim": {func(s *spec) {
 		s.Volumes = []corev1.Volume{{Name: "a", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "OnDemand"}}}}
 	}, "volumes: the claim name OnDemand is supported only through Spark properties"},
@@ -77,7 +77,7 @@ var invalidConnects = map[string]struct {
 	change func(*v1alpha1.SparkConnect)
 	why    string
 }{
-	"fractional memory":        {func(c *v1alpha1.SparkConnect) { c.Spec.Server.Memory = ptr.To("1.5g") }, "spec.server.memory: is not a size"},
+	"fractional memory":        {func(c *v1alpha1.SparkConnect) { c.Spec.Server.Memory = new("1.5g") }, "spec.server.memory: is not a size"},
 	"unsupported version":      {func(c *v1alpha1.SparkConnect) { c.Spec.SparkVersion = "4" }, "spec.sparkVersion: is not a supported Spark version"},
 	"name starts with a digit": {func(c *v1alpha1.SparkConnect) { c.Name = "1st" }, "metadata.name: must be a valid Service name"},
 	"master is set":            {func(c *v1alpha1.SparkConnect) { c.Spec.SparkConf = map[string]string{"spark.master": "local"} }, "spec.sparkConf[spark.master]: is reserved for the operator"},
@@ -99,7 +99,7 @@ func (s *fixture) refusesAtOnce(ctx context.Context, t *testing.T) {
 	for name, invalid := range invalidConnects {
 		conn := &v1alpha1.SparkConnect{
 			ObjectMeta: metav1.ObjectMeta{Name: "wrong-connect", Namespace: testcluster.Namespace},
-			Spec:       v1alpha1.SparkConnectSpec{SparkVersion: "4.3.0", Image: ptr.To("spark")},
+			Spec:       v1alpha1.SparkConnectSpec{SparkVersion: "4.3.0", Image: new("spark")},
 		}
 		invalid.change(conn)
 		s.requireRefused(ctx, t, name, conn, invalid.why)
@@ -149,21 +149,21 @@ func (s *fixture) toleratesStoredInvalidSpecs(ctx context.Context, t *testing.T)
 	if err := s.client.Delete(ctx, binding); err != nil {
 		t.Fatal(err)
 	}
-	old := pi("old", func(app *application) { app.Spec.Driver.Memory = ptr.To("1.5g") })
+	old := pi("old", func(app *application) { app.Spec.Driver.Memory = new("1.5g") })
 	testcluster.AwaitAdmission(ctx, t, s.client, old, true)
 	s.create(ctx, t, old)
 	binding.ResourceVersion = ""
 	if err := s.client.Create(ctx, binding); err != nil {
 		t.Fatal(err)
 	}
-	testcluster.AwaitAdmission(ctx, t, s.client, pi("new", func(app *application) { app.Spec.Driver.Memory = ptr.To("1.5g") }), false)
+	testcluster.AwaitAdmission(ctx, t, s.client, pi("new", func(app *application) { app.Spec.Driver.Memory = new("1.5g") }), false)
 	s.awaitState(ctx, t, "old", v1beta2.ApplicationStateFailed)
 	s.edit(ctx, t, "old", func(app *application) {
 		app.Labels, app.Finalizers = map[string]string{"a": "b"}, []string{"example.com/kept"}
 	})
 	app := s.awaitState(ctx, t, "old", v1beta2.ApplicationStateFailed)
 	edited := app.DeepCopy()
-	edited.Spec.Driver.Memory = ptr.To("2.5g")
+	edited.Spec.Driver.Memory = new("2.5g")
 	if err := s.client.Patch(ctx, edited, client.MergeFrom(app)); !apierrors.IsInvalid(err) {
 		t.Errorf("an edit to another invalid spec: %v", err)
 	}

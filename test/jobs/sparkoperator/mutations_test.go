@@ -18,7 +18,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -71,7 +70,7 @@ func (s *fixture) toleratesMutations(ctx context.Context, t *testing.T) {
 	if err := s.client.DeleteAllOf(ctx, &admission.ValidatingAdmissionPolicyBinding{}); err != nil {
 		t.Fatal(err)
 	}
-	testcluster.AwaitAdmission(ctx, t, s.client, pi("any", func(app *application) { app.Spec.Driver.Memory = ptr.To("1.5g") }), true)
+	testcluster.AwaitAdmission(ctx, t, s.client, pi("any", func(app *application) { app.Spec.Driver.Memory = new("1.5g") }), true)
 	before, err := s.PID(localcluster.OperatorsComponent)
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/test/testcluster"
@@ -55,7 +54,7 @@ func (s *fixture) predictsRefusals(ctx context.Context, t *testing.T) {
 		t.Fatal(err)
 	}
 	app := pi("limited", func(app *application) {
-		app.Namespace, app.Spec.Driver.CoreLimit = bounded, ptr.To("1")
+		app.Namespace, app.Spec.Driver.CoreLimit = bounded, new("1")
 	})
 	await := func(words string, good func(v1beta2.ApplicationState) bool) {
 		t.Helper()
@@ -68,7 +67,7 @@ func (s *fixture) predictsRefusals(ctx context.Context, t *testing.T) {
 		return is.State == v1beta2.ApplicationStateFailed && strings.Contains(is.ErrorMessage, "spec.executor.coreLimit")
 	})
 	old := app.DeepCopy()
-	app.Spec.Executor.CoreLimit = ptr.To("1")
+	app.Spec.Executor.CoreLimit = new("1")
 	if err := s.client.Patch(ctx, app, client.MergeFrom(old)); err != nil {
 		t.Fatal(err)
 	}

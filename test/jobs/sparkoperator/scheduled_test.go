@@ -11,7 +11,6 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/dev/localcluster"
@@ -72,7 +71,7 @@ func (s *fixture) editSchedule(ctx context.Context, t *testing.T, name string, c
 // removeSchedule suspends and deletes a schedule, and waits until its runs are gone.
 func (s *fixture) removeSchedule(ctx context.Context, t *testing.T, name string) {
 	t.Helper()
-	s.editSchedule(ctx, t, name, func(app *scheduled) { app.Spec.Suspend = ptr.To(true) })
+	s.editSchedule(ctx, t, name, func(app *scheduled) { app.Spec.Suspend = new(true) })
 	s.awaitSchedule(ctx, t, name, "it is suspended", func(app *scheduled) bool { return app.Status.NextRun.IsZero() })
 	if err := s.client.Delete(ctx, every(name, 1, nil)); err != nil {
 		t.Fatal(err)
@@ -137,7 +136,7 @@ func (s *fixture) runsAtItsTimes(ctx context.Context, t *testing.T) {
 			break
 		}
 	}
-	s.editSchedule(ctx, t, "often", func(app *scheduled) { app.Spec.Suspend = ptr.To(true) })
+	s.editSchedule(ctx, t, "often", func(app *scheduled) { app.Spec.Suspend = new(true) })
 	app := s.awaitSchedule(ctx, t, "often", "it is suspended and its runs have finished", func(app *scheduled) bool {
 		return app.Status.NextRun.IsZero() && slices.Equal(app.Status.PastSuccessfulRunNames, []string{app.Status.LastRunName})
 	})

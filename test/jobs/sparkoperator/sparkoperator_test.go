@@ -4,6 +4,7 @@ package sparkoperator
 
 import (
 	"context"
+	"maps"
 	"testing"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -54,11 +55,11 @@ func pi(name string, change func(*v1beta2.SparkApplication)) *v1beta2.SparkAppli
 	app := &v1beta2.SparkApplication{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: testcluster.Namespace},
 		Spec: v1beta2.SparkApplicationSpec{
-			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster, SparkVersion: "4.3.0", Image: ptr.To("spark"),
-			MainClass: ptr.To("Pi"), MainApplicationFile: ptr.To("local:///pi.jar"),
+			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster, SparkVersion: "4.3.0", Image: new("spark"),
+			MainClass: new("Pi"), MainApplicationFile: new("local:///pi.jar"),
 			SparkConf: map[string]string{"spark.muster.simulated.duration": "2s", "spark.muster.simulated.startDelay": "100ms"},
-			Driver:    v1beta2.DriverSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: ptr.To("512m")}},
-			Executor:  v1beta2.ExecutorSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: ptr.To("512m")}, Instances: ptr.To[int32](2)},
+			Driver:    v1beta2.DriverSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: new("512m")}},
+			Executor:  v1beta2.ExecutorSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: new("512m")}, Instances: ptr.To[int32](2)},
 		},
 	}
 	if change != nil {
@@ -116,7 +117,7 @@ func TestSparkApplicationsRun(t *testing.T) {
 	t.Run("an application is suspended and resumed", func(t *testing.T) {
 		s.create(ctx, t, pi("paused", func(app *v1beta2.SparkApplication) { app.Spec.SparkConf["spark.muster.simulated.duration"] = "10s" }))
 		s.awaitState(ctx, t, "paused", v1beta2.ApplicationStateRunning)
-		s.edit(ctx, t, "paused", func(app *v1beta2.SparkApplication) { app.Spec.Suspend = ptr.To(true) })
+		s.edit(ctx, t, "paused", func(app *v1beta2.SparkApplication) { app.Spec.Suspend = new(true) })
 		s.awaitState(ctx, t, "paused", v1beta2.ApplicationStateSuspended)
 		s.edit(ctx, t, "paused", func(app *v1beta2.SparkApplication) { app.Spec.Suspend = nil })
 		app := s.awaitState(ctx, t, "paused", v1beta2.ApplicationStateCompleted)
@@ -188,17 +189,15 @@ func (s *fixture) ownsAll(ctx context.Context, t *testing.T) {
 	app := pi("owner", func(app *v1beta2.SparkApplication) {
 		app.Spec.Monitoring = &v1beta2.MonitoringSpec{ExposeDriverMetrics: true, Prometheus: &v1beta2.PrometheusSpec{JmxExporterJar: "/jmx.jar"}}
 		app.Spec.DriverIngressOptions = []v1beta2.DriverIngressConfiguration{{
-			ServicePort: ptr.To[int32](5000), ServicePortName: ptr.To("app"), IngressURLFormat: "https://example.com/{{$appName}}",
+			ServicePort: ptr.To[int32](5000), ServicePortName: new("app"), IngressURLFormat: "https://example.com/{{$appName}}",
 		}}
-		for key, value := range map[string]string{
+		maps.Copy(app.Spec.SparkConf, map[string]string{
 			"spark.kubernetes.authenticate.driver.oauthToken": "token",
 			claim + "mount.path":                              "/data",
 			claim + "options.claimName":                       "OnDemand",
 			claim + "options.storageClass":                    "none",
 			claim + "options.sizeLimit":                       "1Gi",
-		} {
-			app.Spec.SparkConf[key] = value
-		}
+		})
 	})
 	s.create(ctx, t, app)
 	driver := s.awaitState(ctx, t, "owner", v1beta2.ApplicationStateSubmitted).Status.DriverInfo

@@ -72,7 +72,7 @@ func refusedAtOnce(s *scenario) {
 		}
 	}
 	elsewhere := job("elsewhere", map[kubeflow.ReplicaType]int32{"Helper": 1})
-	elsewhere.Spec.RunPolicy.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue")
+	elsewhere.Spec.RunPolicy.ManagedBy = new("kueue.x-k8s.io/multikueue")
 	if err := s.try(elsewhere); err != nil {
 		s.Errorf("a job of another controller: %v", err)
 	}

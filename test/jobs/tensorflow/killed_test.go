@@ -140,7 +140,7 @@ func life(ctx context.Context, t *testing.T, server client.Client, killedBefore 
 		for _, spec := range j.Spec.TFReplicaSpecs {
 			spec.RestartPolicy = kubeflow.RestartPolicyExitCode
 			spec.Template.Spec.SchedulerName = absentScheduler
-			spec.Template.Spec.AutomountServiceAccountToken = ptr.To(false) // its volume has a random name
+			spec.Template.Spec.AutomountServiceAccountToken = new(false) // its volume has a random name
 		}
 	})
 	l.name = client.ObjectKeyFromObject(created)

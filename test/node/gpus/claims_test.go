@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/test/testcluster"
@@ -69,7 +68,7 @@ func (s suite) claims(t *testing.T) {
 	}
 	pod := withPrograms(s.pod("claims", "", 0, "/usr/bin/sh", "-c", "set -- /dev/nvidia*; test $# = 7 && sleep infinity"))
 	pod.Spec.SchedulerName = corev1.DefaultSchedulerName
-	pod.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "gpus", ResourceClaimName: ptr.To("most")}}
+	pod.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "gpus", ResourceClaimName: new("most")}}
 	pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{Claims: []corev1.ResourceClaim{{Name: "gpus"}}}
 	s.create(t, pod)
 	if p := s.await(t, "claims", "runs", running); p.Spec.NodeName != on {

@@ -219,7 +219,7 @@ func (s suite) zonesOfGPUs(t *testing.T) map[string]string {
 			attributes, _, _ := unstructured.NestedSlice(zone, "attributes")
 			for _, a := range attributes {
 				if a := a.(map[string]any); a["name"] == localcluster.GPUResource+".devices" {
-					for _, id := range strings.Split(a["value"].(string), ",") {
+					for id := range strings.SplitSeq(a["value"].(string), ",") {
 						found[id] = fmt.Sprint(name, "/", zone["name"])
 					}
 				}

@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	kubeletconfig "k8s.io/kubelet/config/v1beta1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
@@ -91,7 +90,7 @@ func container(name, program string, args ...string) corev1.Container {
 // runInGuest adapts a pod to the guest. Mounting a service account token and setting up a pod network would be slow.
 func runInGuest(spec *corev1.PodSpec) {
 	spec.HostNetwork = true
-	spec.AutomountServiceAccountToken = ptr.To(false)
+	spec.AutomountServiceAccountToken = new(false)
 	spec.Volumes = append(spec.Volumes, corev1.Volume{
 		Name: "programs", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: guest.ProgramsDir}},
 	})

@@ -85,13 +85,13 @@ func (f *fixture) create(namespace, name, image string) {
 			RestartPolicy: corev1.RestartPolicyNever, // The scheduler books no start behind a service.
 			SchedulerName: f.Scheduler, ServiceAccountName: "job", ImagePullSecrets: []corev1.LocalObjectReference{{Name: "registry"}},
 			SecurityContext: &corev1.PodSecurityContext{
-				RunAsNonRoot: ptr.To(true), RunAsUser: ptr.To[int64](1000),
+				RunAsNonRoot: new(true), RunAsUser: ptr.To[int64](1000),
 				SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 			},
 			Containers: []corev1.Container{{
 				Name: "main", Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
 				SecurityContext: &corev1.SecurityContext{
-					AllowPrivilegeEscalation: ptr.To(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+					AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 				},
 			}},
 		},

@@ -193,11 +193,11 @@ func application(name string) *v1beta2.SparkApplication {
 	return &v1beta2.SparkApplication{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: testcluster.Namespace},
 		Spec: v1beta2.SparkApplicationSpec{
-			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster, SparkVersion: "4.3.0", Image: ptr.To("spark"),
-			MainClass: ptr.To("Pi"), MainApplicationFile: ptr.To("local:///pi.jar"),
+			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster, SparkVersion: "4.3.0", Image: new("spark"),
+			MainClass: new("Pi"), MainApplicationFile: new("local:///pi.jar"),
 			SparkConf: map[string]string{"spark.muster.simulated.duration": "2s"},
-			Driver:    v1beta2.DriverSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: ptr.To("512m")}},
-			Executor:  v1beta2.ExecutorSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: ptr.To("512m")}, Instances: ptr.To[int32](1)},
+			Driver:    v1beta2.DriverSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: new("512m")}},
+			Executor:  v1beta2.ExecutorSpec{SparkPodSpec: v1beta2.SparkPodSpec{Memory: new("512m")}, Instances: ptr.To[int32](1)},
 		},
 	}
 }

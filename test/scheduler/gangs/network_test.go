@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 	network "volcano.sh/apis/pkg/apis/topology/v1alpha1"
 
@@ -43,7 +42,7 @@ func (s *scenario) hyperNode(name string, tier int, of network.MemberType, membe
 }
 
 func near(mode volcano.NetworkTopologyMode) *volcano.NetworkTopologySpec {
-	return &volcano.NetworkTopologySpec{Mode: mode, HighestTierAllowed: ptr.To(1)}
+	return &volcano.NetworkTopologySpec{Mode: mode, HighestTierAllowed: new(1)}
 }
 
 func together(mode volcano.NetworkTopologyMode) func(*volcano.PodGroupSpec) {
@@ -90,7 +89,7 @@ func staged(name string, members, groups int) testcluster.PodGroup {
 		Ask: func(spec *volcano.PodGroupSpec) {
 			spec.SubGroupPolicy = []volcano.SubGroupPolicySpec{{
 				Name: "stages", MatchLabelKeys: []string{"stage"}, LabelSelector: &metav1.LabelSelector{},
-				MinSubGroups: ptr.To(int32(groups)), SubGroupSize: ptr.To(int32(members / groups)),
+				MinSubGroups: new(int32(groups)), SubGroupSize: new(int32(members / groups)),
 				NetworkTopology: near(volcano.HardNetworkTopologyMode),
 			}}
 		},

@@ -76,7 +76,7 @@ func (s *fixture) createClaim(name, class string) {
 	_, err := s.Client().CoreV1().PersistentVolumeClaims(testcluster.Namespace).Create(s.ctx, &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: corev1.PersistentVolumeClaimSpec{
-			StorageClassName: ptr.To(class), AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			StorageClassName: new(class), AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources: corev1.VolumeResourceRequirements{Requests: volumeSize},
 		},
 	}, metav1.CreateOptions{})
@@ -139,7 +139,7 @@ func oneDevice(driver string) resourcev1.ResourceClaimSpec {
 
 // claimsOne gives a member its own claim from a driver's template.
 func claimsOne(driver string) func(*corev1.Pod) {
-	return claims(corev1.PodResourceClaim{ResourceClaimTemplateName: ptr.To(driver)})
+	return claims(corev1.PodResourceClaim{ResourceClaimTemplateName: new(driver)})
 }
 
 func claims(c corev1.PodResourceClaim) func(*corev1.Pod) {

@@ -7,7 +7,6 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/test/testcluster"
 )
@@ -21,7 +20,7 @@ func devices(s *fixture) {
 		s.Skip("DRA serves extended resources only since Kubernetes 1.36")
 	}
 	on := s.node[nodes-2:]
-	s.offer("named.example.com", ptr.To(namedGPU), on)
+	s.offer("named.example.com", new(namedGPU), on)
 	s.gang("gpus", 4, asksForGPU)
 	s.expect("gpus", 2, on...)
 	for _, p := range s.Pods.List(func(p *corev1.Pod) bool { return testcluster.MemberOf(p, "gpus") }) {
@@ -55,7 +54,7 @@ func (s *fixture) offer(driver string, resource *string, on []string) {
 		_, err := api.ResourceSlices().Create(s.ctx, &resourcev1.ResourceSlice{
 			ObjectMeta: metav1.ObjectMeta{Name: node + "-" + driver},
 			Spec: resourcev1.ResourceSliceSpec{
-				Driver: driver, NodeName: ptr.To(node), Pool: resourcev1.ResourcePool{Name: node, ResourceSliceCount: 1},
+				Driver: driver, NodeName: new(node), Pool: resourcev1.ResourcePool{Name: node, ResourceSliceCount: 1},
 				Devices: []resourcev1.Device{{Name: "first"}, {Name: "second"}},
 			},
 		}, metav1.CreateOptions{})

@@ -7,7 +7,6 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/test/testcluster"
@@ -154,6 +153,6 @@ func sharedDevice(s *fixture) {
 		ObjectMeta: metav1.ObjectMeta{Name: "shared"}, Spec: oneDevice(driver),
 	}, metav1.CreateOptions{})
 	s.must(err)
-	s.gang("device", 3, claims(corev1.PodResourceClaim{ResourceClaimName: ptr.To("shared")}))
+	s.gang("device", 3, claims(corev1.PodResourceClaim{ResourceClaimName: new("shared")}))
 	s.expect("device", 3, s.node[0])
 }

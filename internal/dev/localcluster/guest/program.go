@@ -86,7 +86,7 @@ func First(run func() int) {
 		}
 	}
 	list, err := os.ReadFile(moduleList)
-	for _, file := range strings.Fields(string(list)) {
+	for file := range strings.FieldsSeq(string(list)) {
 		if err := loadModule(file); err != nil {
 			fmt.Println("load", file, err)
 		}

@@ -57,18 +57,18 @@ func (c *Config) kubelet(limits bool) ([]byte, error) {
 		TypeMeta: metav1.TypeMeta{APIVersion: kubeletconfig.SchemeGroupVersion.String(), Kind: "KubeletConfiguration"},
 		Authentication: kubeletconfig.KubeletAuthentication{
 			X509:      kubeletconfig.KubeletX509Authentication{ClientCAFile: inConfig(clientCAFile)},
-			Webhook:   kubeletconfig.KubeletWebhookAuthentication{Enabled: ptr.To(true)},
-			Anonymous: kubeletconfig.KubeletAnonymousAuthentication{Enabled: ptr.To(false)},
+			Webhook:   kubeletconfig.KubeletWebhookAuthentication{Enabled: new(true)},
+			Anonymous: kubeletconfig.KubeletAnonymousAuthentication{Enabled: new(false)},
 		},
 		Authorization:            kubeletconfig.KubeletAuthorization{Mode: kubeletconfig.KubeletAuthorizationModeWebhook},
 		CgroupDriver:             "cgroupfs",
-		FailCgroupV1:             ptr.To(false),
+		FailCgroupV1:             new(false),
 		ContainerRuntimeEndpoint: "unix://" + inside.Containerd,
 		ClusterDNS:               []string{network.HubIP().String()},
 		ClusterDomain:            network.DomainName,
-		ResolverConfig:           ptr.To(""), // pods resolve only cluster names
-		MakeIPTablesUtilChains:   ptr.To(false),
-		FailSwapOn:               ptr.To(false),
+		ResolverConfig:           new(""), // pods resolve only cluster names
+		MakeIPTablesUtilChains:   new(false),
+		FailSwapOn:               new(false),
 		MaxPods:                  maxPods,
 		FeatureGates:             c.FeatureGates,
 		// The node shares its disk with the host, and the host's disk usage must not cause pod evictions.
@@ -80,7 +80,7 @@ func (c *Config) kubelet(limits bool) ([]byte, error) {
 		ImageGCHighThresholdPercent: ptr.To[int32](100),
 	}
 	if !limits {
-		config.CgroupsPerQOS = ptr.To(false)
+		config.CgroupsPerQOS = new(false)
 		config.EnforceNodeAllocatable = []string{"none"}
 	}
 	if c.GPUs != nil {

@@ -1,5 +1,7 @@
 package conformance
 
+import "maps"
+
 // Case is one application to pass to spark-submit.
 type Case struct {
 	Name string `json:"name"`
@@ -42,9 +44,7 @@ func (c Case) complete() Case {
 		c.Class = "org.example.App"
 	}
 	settings := conf{"spark.kubernetes.container.image": "spark"}
-	for key, value := range c.Conf {
-		settings[key] = value
-	}
+	maps.Copy(settings, c.Conf)
 	if settings["spark.kubernetes.container.image"] == "" {
 		delete(settings, "spark.kubernetes.container.image")
 	}

@@ -143,7 +143,7 @@ func controllersOf(options string, groups map[string]string) string {
 			continue
 		}
 		all := true
-		for _, controller := range strings.Split(name, ",") {
+		for controller := range strings.SplitSeq(name, ",") {
 			all = all && slices.Contains(words, controller)
 		}
 		if all {

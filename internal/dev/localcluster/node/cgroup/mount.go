@@ -86,7 +86,7 @@ func (h Host) Settle(dir string) error {
 	if err != nil {
 		return fmt.Errorf("read the controllers: %w", err)
 	}
-	for _, controller := range strings.Fields(string(available)) {
+	for controller := range strings.FieldsSeq(string(available)) {
 		// Enable the controllers one at a time, so that one failure does not affect the others.
 		err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+controller), 0o644)
 		if err != nil && h.Mode == V2 {

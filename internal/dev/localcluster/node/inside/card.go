@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -45,9 +46,7 @@ func (r root) plug(functions int) error {
 		if err != nil {
 			return fmt.Errorf("create a fake virtual function: %w", err)
 		}
-		for file, content := range pciFiles(vfAddress, name) {
-			files[file] = content
-		}
+		maps.Copy(files, pciFiles(vfAddress, name))
 		links[fmt.Sprint(address, "/virtfn", i)], links[vfAddress+"/physfn"] = "../"+vfAddress, "../"+address
 	}
 	for file, content := range files {

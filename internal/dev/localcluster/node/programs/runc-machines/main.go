@@ -16,8 +16,7 @@ import (
 
 func main() {
 	err := run(os.Args)
-	var exitErr *exec.ExitError
-	if errors.As(err, &exitErr) {
+	if exitErr, ok := errors.AsType[*exec.ExitError](err); ok {
 		os.Exit(exitErr.ExitCode()) // runc has printed the error
 	}
 	if err != nil {
