@@ -20,9 +20,10 @@ func (e *examination) windows(ctx context.Context) (found []Finding, err error) 
 		return nil, err
 	}
 	for _, w := range all.Items {
-		if conflicts, _, _ := unstructured.NestedStringSlice(w.Object, "status", "conflicts"); len(conflicts) > 0 {
+		conflicts, _, _ := unstructured.NestedStringSlice(w.Object, "status", "conflicts")
+		for _, conflict := range conflicts {
 			found = append(found, Finding{
-				Level: Warning, Problem: fmt.Sprintf("Window %s has a conflict: %s.", w.GetName(), conflicts[0]),
+				Level: Warning, Problem: fmt.Sprintf("Window %s has a conflict: %s.", w.GetName(), conflict),
 				Fix: "muster window show " + w.GetName(),
 			})
 		}

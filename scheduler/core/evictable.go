@@ -260,7 +260,7 @@ func (g *group) asEvictable(mem *member, saved time.Time) preemption.Member {
 	return preemption.Member{
 		ID: mem.ID, Budgets: mem.Budgets, Request: mem.Shape.Request,
 		Bound: mem.state == bound, Terminating: mem.terminating, Evicting: mem.evicting || mem.isOnNotice() || mem.stuck,
-		Ran: g.now.Sub(mem.since), Lost: max(g.now.Sub(latest(mem.since, saved)), 0),
+		Ran: g.now.Sub(mem.since), Lost: max(g.lostBesideWindows(mem, g.now.Sub(latest(mem.since, saved))), 0),
 	}
 }
 

@@ -329,3 +329,45 @@ func TestALimitNamesTheWorkloadsWithoutAUser(t *testing.T) {
 	c.submit(onePod("first", "team", 3, 0))
 	c.wantMessage(c.submit(onePod("second", "team", 3, 0)), "without a recorded user have 3 GPUs")
 }
+
+func TestAUsersLaterJobsInAnyQueueUnderTheLimitLeaveRoomForTheFirst(t *testing.T) {
+	for _, stream := range []string{"a", "b", "nested"} {
+		for _, backfill := range []bool{false, true} {
+			c := &site{steady: newSteady(t.Fatalf)}
+			c.nodes(4, 32, 8)
+			c.queues(queue.Spec{Name: "lab", MaxPerUser: gpusOf(6)}, queue.Spec{Name: "a", Parent: "lab", Backfill: backfill},
+				queue.Spec{Name: "b", Parent: "lab", Backfill: backfill}, queue.Spec{Name: "c", Parent: "lab"},
+				queue.Spec{Name: "nested", Parent: "c", Backfill: backfill})
+			submit := func(user, name string, gpus int64, minutes time.Duration) *workload {
+				w := jobOfUser(user, gpus, minutes*time.Minute)
+				w.queue = name
+				added := c.addCopy(w)
+				c.run(time.Second)
+				return added
+			}
+			for _, minutes := range []time.Duration{6, 8, 10} {
+				submit("ann", stream, 2, minutes)
+			}
+			big := submit("ann", "a", 6, 5)
+			for range 20 {
+				submit("ann", stream, 2, 7)
+			}
+			colleague := submit("bob", stream, 2, 7)
+			if c.run(11 * time.Minute); big.started.IsZero() || colleague.started.IsZero() {
+				t.Errorf("with later jobs in queue %s, the large job or the colleague waits\n%s", stream, c.describe())
+			}
+		}
+	}
+}
+
+func TestDeletingAUsersFirstJobReleasesTheirJobsInOtherQueues(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(4, 32, 8)
+	c.queues(queue.Spec{Name: "lab", MaxPerUser: gpusOf(6)}, queue.Spec{Name: "a", Parent: "lab"}, queue.Spec{Name: "b", Parent: "lab"})
+	c.submit(onePod("running", "b", 2, 0))
+	big := c.submit(onePod("big", "a", 6, 0))
+	later := c.submit(onePod("later", "b", 2, 0))
+	c.wantMessage(later, "An earlier job of the user waits")
+	c.finish(big)
+	c.wantMessage(later, "running")
+}

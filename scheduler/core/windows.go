@@ -183,6 +183,19 @@ func (g *group) firstWindowOn(node string, s *window.Stay) (first *window.Window
 	return first
 }
 
+// lostBesideWindows returns the part of a member's unsaved work that an eviction costs. If a window will evict the member anyway, only
+// the time until then is lost.
+func (g *group) lostBesideWindows(mem *member, unsaved time.Duration) time.Duration {
+	if len(g.windows.Current) == 0 || len(g.windows.On(mem.node)) == 0 || g.staysInWindows() {
+		return unsaved
+	}
+	s := g.stay()
+	if w := g.firstWindowOn(mem.node, s); w != nil && (s.End.IsZero() || s.End.After(w.Start)) {
+		return min(unsaved, s.LeavesAt(w).Sub(g.now))
+	}
+	return unsaved
+}
+
 // dueWindows returns a function that finds the window for which a gang must leave a node now, or nil. The function sets an alarm
 // for a later window.
 func dueWindows(m *Machine, g *group) func(node string) *window.Window {

@@ -472,3 +472,18 @@ func TestAnUnusedGuaranteeStaysFreeOutsideTheReservationsOfOtherQueues(t *testin
 		})
 	}
 }
+
+func TestReclaimPrefersVictimsThatAWindowEvictsAnyway(t *testing.T) {
+	for _, reserved := range []string{"n0", "n1"} {
+		c := newWindowSite(t, 2)
+		c.queues(queue.Spec{Name: "owner", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "other", Backfill: true, Deserved: gpusOf(8)})
+		for _, name := range []string{"older", "younger"} {
+			c.submit(onePod(name, "other", 8, 0))
+			c.run(time.Hour)
+		}
+		c.addWindow(10*time.Minute, time.Hour, []string{"owner"}, reserved)
+		c.submit(onePod("mine", "owner", 8, 0))
+		c.run(20 * time.Minute)
+		c.wantEvictions(1)
+	}
+}

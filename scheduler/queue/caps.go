@@ -13,7 +13,7 @@ import (
 // The caps of a queue are MaxRunning and MaxPerUser. Unlike quota, a cap justifies no eviction, and a gang that exceeds one holds nothing
 // and blocks no gang of another user. Two rules keep such a gang from starving: a booked gang counts toward the caps as if it ran,
 // except for gangs that end before its start, and a user's later gangs take none of a resource for which the user's first gang
-// has no room.
+// has no room. Gangs in other queues under the cap also leave that room.
 
 // Waiters describes the waiting gangs.
 type Waiters struct {
@@ -174,25 +174,57 @@ func (t *Tree) capStateOf(n *node) *capState {
 	return s
 }
 
-// followsFirst refuses a resource for which an earlier gang of the user has no room, unless the gang is booked. Optional members
-// also follow the later gangs.
+// followsFirst refuses a resource for which an earlier gang of the user has no room, in the gang's queue or in another queue under
+// the same cap.
 func (t *Tree) followsFirst(n *node, e Entry, more *Demand) *Refusal {
-	const maxExamined = 8
-	u := n.users.byUser[e.User]
-	if u == nil || t.waiters.Blocks == nil {
+	if t.waiters.Blocks == nil {
 		return nil
 	}
 	e.Turn = 0
+	var examined *node
+	for shared := n; shared != nil && shared.users.isLimited; examined, shared = shared, shared.parent {
+		if r := t.followsFirstUnder(shared, examined, shared, e, more); r != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+// followsFirstUnder applies followsFirstIn to a queue and its descendants, except for one subtree.
+func (t *Tree) followsFirstUnder(n, except, shared *node, e Entry, more *Demand) *Refusal {
+	if n == except {
+		return nil
+	}
+	r := t.followsFirstIn(n, shared, e, more)
+	for i := 0; r == nil && i < len(n.children); i++ {
+		r = t.followsFirstUnder(n.children[i], except, shared, e, more)
+	}
+	return r
+}
+
+// followsFirstIn compares a gang with its user's first gang in one queue, under the caps of shared and its ancestors. A booked gang
+// follows no other. Optional members also follow the later gangs.
+func (t *Tree) followsFirstIn(n, shared *node, e Entry, more *Demand) *Refusal {
+	const maxExamined = 8
+	u := n.users.byUser[e.User]
+	if u == nil {
+		return nil
+	}
 	for _, first := range u.waiting.entries[:min(u.waiting.Len(), maxExamined)] {
 		isLater := !first.Before(e)
 		if isLater && (!more.Grows || first.Priority < e.Priority) {
 			break
 		}
 		// If the two gangs cannot run side by side, the running one keeps its speed.
-		if !t.waiters.Blocks(first.Gang) || isLater && n.exceedsCapAlone(more.All.Add(t.requests[first.Gang])) != nil {
+		if !t.waiters.Blocks(first.Gang) || isLater && shared.exceedsCapAlone(more.All.Add(t.requests[first.Gang])) != nil {
 			continue
 		}
-		r := t.exceedsCap(n, &capRequest{Entry: first, more: Demand{All: t.requests[first.Gang]}})
+		needed := t.requests[first.Gang]
+		// The order of the queues ignores age, so the gang could also take room that has just become enough.
+		if _, _, isBooked := t.waiters.Booked(first.Gang); first.Queue != e.Queue && !isBooked {
+			needed = needed.Add(more.All)
+		}
+		r := t.exceedsCap(shared, &capRequest{Entry: first, more: Demand{All: needed}})
 		if r == nil || more.All.Get(r.Resource) <= 0 {
 			break
 		}

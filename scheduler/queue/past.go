@@ -83,8 +83,8 @@ func (t *Tree) assignHalfLives(n *node, inherited time.Duration) {
 				c.past.integrate(t.now)
 			}
 			c.past.halfLife, c.past.Used = halfLife, resource.Vector{}
-			const scoresPerHalfLife = 1000
-			t.scoreInterval = min(cmp.Or(t.scoreInterval, math.MaxInt64), max(halfLife/scoresPerHalfLife, time.Second))
+			const scoresPerHalfLife, longestInterval = 1000, 10 * time.Second
+			t.scoreInterval = min(cmp.Or(t.scoreInterval, longestInterval), max(halfLife/scoresPerHalfLife, time.Second))
 		}
 		t.assignHalfLives(c, halfLife)
 	}

@@ -25,8 +25,10 @@ type users struct {
 	// excess is the sum over all users, and served counts the turns that have ended.
 	excess resource.Vector
 	served uint64
-	// changes counts the changes of any user's usage.
+	// changes counts the changes of any user's usage or waiting gangs, in the queue and its descendants.
 	changes uint64
+	// isLimited is true if the queue or an ancestor has MaxPerUser.
+	isLimited bool
 	// takeTurns caches node.takesTurns.
 	takeTurns bool
 }
@@ -52,6 +54,7 @@ func (t *Tree) countUsers() {
 		for at := n; at != nil; at = at.parent {
 			isLimited = isLimited || len(at.MaxPerUser) > 0
 		}
+		n.users.isLimited = isLimited
 		t.hasCaps = t.hasCaps || isLimited || n.MaxRunning > 0
 		old := n.users.byUser
 		n.users.byUser, n.users.excess, n.pendingStarts = nil, resource.Vector{}, resource.Vector{}
@@ -127,6 +130,9 @@ func (n *node) listOfUser(e Entry, isListed bool) {
 	u := n.user(e.User)
 	if u == nil {
 		return
+	}
+	for at := n; at != nil && at.users.isLimited; at = at.parent {
+		at.users.changes++
 	}
 	if e.Turn = 0; isListed {
 		u.waiting.Add(e)
