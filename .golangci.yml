@@ -33,9 +33,9 @@ linters:
       statements: 60
       ignore-comments: true
     gosec:
-      # G104 duplicates errcheck. G115 reports conversions whose inputs are already bounded. G204 and G304 report
-      # starting processes and reading files, which is the purpose of the local cluster.
-      excludes: [G104, G115, G204, G301, G302, G304, G306]
+      # G104 duplicates errcheck. G115 reports conversions whose inputs are already bounded. G204, G304, G702 and G703
+      # report starting processes and reading files, which is the purpose of the local cluster.
+      excludes: [G104, G115, G204, G301, G302, G304, G306, G702, G703]
     lll:
       line-length: 140
     staticcheck:
@@ -119,6 +119,10 @@ linters:
     rules:
       - path: _test\.go
         linters: [funlen, gosec, unparam]
+      # Development tools and test servers have no untrusted input.
+      - path: ^(demo|test|internal/dev)/|/authtest/
+        text: "^G(101|122|704|705|710):"
+        linters: [gosec]
       # Only pure packages and plans must receive the time as an argument.
       - path-except: scheduler/(ordered|gang|numa|cluster|ledger|planner|preemption|booking|queue|core|journal)/|internal/resource/|(operators/[a-z]+|internal/spark)/(connect|plan|schedule|submission)/
         linters: [forbidigo]

@@ -200,7 +200,7 @@ func TestOutputIsBufferedUntilReconnect(t *testing.T) {
 	cell := n.run("sleep")
 	n.await(cell, "stream")
 	n.leave()
-	<-n.ended
+	<-n.ended //nolint:errcheck // Any error ends the connection.
 	post(t, a, "/interrupt")
 	other := open(t, a, "other")
 	other.output("write 40000000") // more than the buffer holds

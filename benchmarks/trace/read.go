@@ -82,7 +82,10 @@ func (r *reader) isDayFirst(rows iter.Seq2[row, error], order string) (bool, err
 		return order == "dmy", nil
 	}
 	var ambiguous error
-	for row := range rows {
+	for row, err := range rows {
+		if err != nil {
+			continue // The pass that reads the jobs reports it.
+		}
 		r.cells = row.cells
 		for _, c := range []column{eligible, submit, start, end} {
 			parts := numericDate.FindStringSubmatch(r.text(c))

@@ -58,6 +58,7 @@ func (m *mirror) servePeer(w http.ResponseWriter, r *http.Request) {
 	for i := first; i < available; i++ {
 		frame, err := blob.Frame(r.Context(), i, buffer[:])
 		if err == nil {
+			//nolint:gosec // Only other mirrors read these frames.
 			_, err = w.Write(frame)
 		}
 		if err != nil {

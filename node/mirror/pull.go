@@ -61,6 +61,7 @@ func (m *mirror) serveContent(background context.Context, w http.ResponseWriter,
 	if err != nil {
 		return err
 	}
+	//nolint:gosec // The path has matched contentPath.
 	address := upstream.URL.JoinPath(path)
 	if address.Host != l.registry && (l.registry != "docker.io" || address.Host != "registry-1.docker.io") {
 		address.RawQuery = url.Values{"ns": {l.registry}}.Encode() // The server is a proxy, as this mirror is.

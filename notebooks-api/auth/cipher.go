@@ -38,6 +38,7 @@ func (b cookieCipher) seal(purpose string, ttl time.Duration, value any) (string
 	if err != nil {
 		return "", err
 	}
+	//nolint:gosec // The sealer generates a random nonce.
 	return base64.RawURLEncoding.EncodeToString(b.sealer.Seal(nil, nil, text, []byte(purpose))), nil
 }
 

@@ -123,6 +123,7 @@ func (s *Sessions) isSecure(r *http.Request) bool {
 }
 
 func (s *Sessions) cookie(r *http.Request, name string, part int, value string) *http.Cookie {
+	//nolint:gosec // The cookie is Secure whenever the public URL uses TLS.
 	c := &http.Cookie{Name: s.cookieName(r, name, part), Value: value, Path: "/", HttpOnly: true, Secure: s.isSecure(r),
 		SameSite: http.SameSiteLaxMode}
 	if value == "" {

@@ -152,6 +152,7 @@ func (a *API) serve(c huma.Context) {
 // forward sends the request to the API server as the caller. It copies only content negotiation headers and User-Agent,
 // because other headers could change the caller's identity.
 func (a *API) forward(ctx context.Context, path string, from *http.Request) (*http.Response, error) {
+	//nolint:gosec // The path is escaped.
 	to := a.cluster.JoinPath((&url.URL{Path: path}).EscapedPath())
 	to.RawQuery = from.URL.RawQuery
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), http.NoBody)

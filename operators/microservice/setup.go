@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/selection"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
@@ -127,7 +128,7 @@ func (r *routes) installed(context.Context) (bool, error) {
 		return r.watched, nil
 	}
 	r.lastCheck = time.Now()
-	kind := gatewayv1.SchemeGroupVersion.WithKind("HTTPRoute")
+	kind := schema.GroupVersion(gatewayv1.GroupVersion).WithKind("HTTPRoute")
 	switch _, err := r.cluster.GetRESTMapper().RESTMapping(kind.GroupKind(), kind.Version); {
 	case meta.IsNoMatchError(err):
 		return false, nil

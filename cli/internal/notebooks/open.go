@@ -156,7 +156,9 @@ func (d *keyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if key := r.URL.Query().Get("key"); r.Method == http.MethodGet && d.matchesKey(key) {
+		//nolint:gosec // The proxy serves plain HTTP on loopback.
 		http.SetCookie(w, &http.Cookie{Name: d.cookie, Value: key, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
+		//nolint:gosec // The path does not come from the request.
 		http.Redirect(w, r, d.path, http.StatusFound)
 		return
 	}

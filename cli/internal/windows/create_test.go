@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -25,6 +26,14 @@ func TestTheStartIsATimeOrADelay(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
+	}
+}
+
+func TestADurationNeedsAUnit(t *testing.T) {
+	r := &creation{}
+	r.window.Spec.Duration = "90"
+	if err := r.complete(&cobra.Command{}, []string{"node-1"}); err == nil || !strings.Contains(err.Error(), "90 has no unit") {
+		t.Errorf("got %v", err)
 	}
 }
 

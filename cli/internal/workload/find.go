@@ -90,6 +90,7 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 			found[0].Kind.API, found[1].Kind.API, name, found[0].Name(), found[1].Name())
 	}
 	for i, err := range errs {
+		//nolint:gosec // errs has one element for each kind.
 		switch k := kinds[i]; {
 		case meta.IsNoMatchError(err) && len(kinds) == 1:
 			return nil, ErrMissingKind(k)

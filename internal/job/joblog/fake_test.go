@@ -301,8 +301,8 @@ func (c *fakeCluster) Runs(context.Context, string, string, string, time.Time) (
 
 func (c *fakeCluster) Newest(ctx context.Context, q Search) (time.Time, error) {
 	q.NewestFirst, q.Text, q.Output = true, "", nil
-	for l := range c.Lines(ctx, q) {
-		return l.Anchor, nil
+	for l, err := range c.Lines(ctx, q) {
+		return l.Anchor, err
 	}
 	return time.Time{}, nil
 }

@@ -3,6 +3,7 @@ package podexec
 
 import (
 	"net/http"
+	"net/url"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes/scheme"
@@ -21,7 +22,7 @@ func New(config *rest.Config, namespace, pod string, options corev1.PodExecOptio
 	if err != nil {
 		return nil, err
 	}
-	address := server.JoinPath("api/v1/namespaces", namespace, "pods", pod, "exec")
+	address := server.JoinPath("api/v1/namespaces", url.PathEscape(namespace), "pods", url.PathEscape(pod), "exec")
 	if address.Path[0] != '/' { // JoinPath returns a relative path if the server's URL has no path.
 		address.Path = "/" + address.Path
 	}
