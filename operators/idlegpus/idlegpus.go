@@ -187,8 +187,10 @@ func (r *releaser) review(ctx context.Context, h *holder, idle []string, maySusp
 	}
 	next := warningFor(&h.job, h.held, now)
 	warning := cmp.Or(r.warned[h.candidate], jobview.IdleGPUsOf(h.object))
-	areReports := warning.Deadline.IsZero() && next.Deadline.IsZero()
-	hasChanged := !areReports && warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At)
+	hasChanged := warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At)
+	if areReports := warning.Deadline.IsZero() && next.Deadline.IsZero(); areReports {
+		hasChanged = warning.Message != next.Message
+	}
 	isCurrent := warning.Generation == 0 && !warning.At.After(now) && warning.Until.After(now) && !warning.At.Before(r.storeFailedAt)
 	if hasChanged || !isCurrent {
 		warning = next

@@ -3,6 +3,7 @@ package idlegpus
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -54,10 +55,16 @@ func during(from, to, value float64) func(float64) float64 {
 }
 
 var scenarios = map[string]scenario{
-	"idle":         {want: "rwws"},
-	"busy-once":    {second: during(10, 10.25, 1), want: "rrww"},
-	"busy-again":   {second: during(40, 41, 80), want: "rwrr"},
-	"gap":          {second: during(20, 23, -1), want: "rrrr"},
+	"idle":               {want: "rwws"},
+	"busy-once":          {second: during(10, 10.25, 1), want: "rrww"},
+	"busy-again":         {second: during(40, 41, 80), want: "rwrr"},
+	"gap":                {second: during(20, 23, -1), want: "rrrr"},
+	"gap-across-minutes": {second: during(20.75, 21.5, -1), want: "rrrr"},
+	"gap-in-one-minute":  {second: during(20.25, 21, -1), want: "rrrr"},
+	"slow-scrapes": {
+		second: func(minute float64) float64 { return -math.Mod(minute, 0.5) },
+		change: func(h *explainv1.HeldGPUs) { h.Idle.OnlyReports = true }, want: "rwww",
+	},
 	"samples-end":  {second: during(42, 60, -1), want: "rwrr"},
 	"outage":       {second: during(46.1, 60, -1), want: "rwwr"},
 	"one-unknown":  {second: during(0, 60, -1), want: "rrrr"},

@@ -36,7 +36,10 @@ func findCandidates(ctx context.Context, s store, now time.Time) ([]candidate, e
 	return all, err
 }
 
-// countIdle returns how many whole GPUs of some pods have a sample in every minute of a period. It returns 0 if any sample of the pods
+// At every checkStep, a GPU needs a sample from the last sampleAge. Any gap of their sum, one minute, is therefore found.
+const checkStep, sampleAge = 15, 45 // seconds
+
+// countIdle returns how many whole GPUs of some pods have no gap in their samples during a period. It returns 0 if any sample of the pods
 // is above 0. MIG devices do not count, because exporters can report 0 for busy ones.
 func countIdle(ctx context.Context, s store, pods []corev1.Pod, period time.Duration, now time.Time) (int, error) {
 	names := make([]string, len(pods))
@@ -44,12 +47,12 @@ func countIdle(ctx context.Context, s store, pods []corev1.Pod, period time.Dura
 		names[i] = regexp.QuoteMeta(pods[i].Name)
 	}
 	series := fmt.Sprintf(`%s{namespace=%q,pod=~%q`, gpureport.Utilization, pods[0].Namespace, strings.Join(names, "|"))
-	minutes := int(period / time.Minute)
+	seconds := int(period.Seconds())
 	found, err := s.Instant(ctx, fmt.Sprintf(
-		`count(count_over_time((max by (UUID) (count_over_time(%[1]s,GPU_I_ID=""}[1m])) > 0)[%[2]dm:1m]) >= %[2]d`+
-			// The minutes are aligned to the clock, and can omit the end of the period.
-			` and on (UUID) (count_over_time(%[1]s}[45s]) > 0))`+
-			` unless on () (max(max_over_time(%[1]s}[%[3]ds])) > 0)`, series, minutes, int(period.Seconds())), now)
+		`count(count_over_time((max by (UUID) (count_over_time(%[1]s,GPU_I_ID=""}[%[3]ds])) > 0)[%[2]ds:%[4]ds]) >= %[5]d`+
+			// The steps are aligned to the clock, and can omit the end of the period.
+			` and on (UUID) (count_over_time(%[1]s}[%[3]ds]) > 0))`+
+			` unless on () (max(max_over_time(%[1]s}[%[2]ds])) > 0)`, series, seconds, sampleAge, checkStep, seconds/checkStep), now)
 	if len(found) == 0 {
 		return 0, err
 	}

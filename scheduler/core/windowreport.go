@@ -228,6 +228,8 @@ func (g *group) asOccupant(r *WindowRecord) Occupant {
 		o.GoneAt = latest(g.eviction.since.Add(window.Grace), w.Start)
 	case endsInTime:
 		o.Fate, o.GoneAt = EndsInTime, s.End
+	case len(o.Pods) > 0 && !slices.ContainsFunc(g.order, (*member).isPresent): // Its workload was deleted.
+		o.Fate = EndsInTime
 	case g.staysInWindows():
 		o.Fate, o.GoneAt, o.Conflict = Stays, s.End, g.describeStay()
 	case !leavesWhole:

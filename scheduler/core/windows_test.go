@@ -487,3 +487,14 @@ func TestReclaimPrefersVictimsThatAWindowEvictsAnyway(t *testing.T) {
 		c.wantEvictions(1)
 	}
 }
+
+func TestAJobWhosePodsAreTerminatingEndsBeforeAWindow(t *testing.T) {
+	c := newWindowSite(t, 1)
+	w := c.submit(onePod("deleted", "team", 1, 0))
+	c.addWindow(time.Hour, time.Hour, nil)
+	c.Terminate(string(c.pods(w, true)[0]))
+	c.Pass(time.Millisecond)
+	if r := core.CheckWindow(c.Machine, c.Windows[0]); len(r.Occupants) != 1 || r.Occupants[0].Fate != core.EndsInTime {
+		t.Errorf("got %+v", r)
+	}
+}

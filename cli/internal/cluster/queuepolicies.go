@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"math"
 	"maps"
 	"slices"
 	"strings"
@@ -45,7 +46,7 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		}
 		tone := output.ToneNormal
 		if b := q.Budget; b != nil {
-			used := fmt.Sprintf("%.2f of %g GPU hours used this month", b.Used, b.GPUHours)
+			used := fmt.Sprintf("%.2f of %g GPU hours used this month", math.Floor(b.Used*100)/100, b.GPUHours)
 			if b.Used == 0 { // The first figures can take a minute.
 				used = fmt.Sprintf("%g GPU hours a month, with no usage reported yet", b.GPUHours)
 			}

@@ -64,7 +64,7 @@ func TestNoStatementBreaksASession(t *testing.T) {
 		{"logging.warning('first')", "WARNING:root:first"},
 		{"logging.warning('second')", "WARNING:root:second"},
 		{"warnings.warn('careful'); 1 / 0", "UserWarning: careful"},
-		{"class P: x: int\npickle.loads(pickle.dumps(P())).__annotations__", "{'x': <class 'int'>}"},
+		{"class P: x: int\ntype(pickle.loads(pickle.dumps(P()))).__annotations__", "{'x': <class 'int'>}"},
 		{"%json [float('nan'), {(1, 2): b'a'}]", "application/json:[NaN map[[1,2]:YQ==]]"},
 		{"print('Grün \\udc80')", "Grün \ufffd"},
 		{"loop = []; loop.append(loop)\n%json loop", "contains itself"},

@@ -51,7 +51,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Queue {{ $labels.queue }} has used {{ $value | humanizePercentage }} of its GPU hours for this month.
-          description: From 100%, other queues go first. Run "muster usage --by user" to see who used them, or raise muster.sh/gpu-hours-per-month.
+          description: From 100%, other queues go first. Run "muster usage --by user" to see who used the GPU hours, or raise muster.sh/gpu-hours-per-month.
       - alert: MusterQueueBelowGuarantee
         expr: muster_scheduler_queue_pending > 0 and muster_scheduler_queue_used < muster_scheduler_queue_guaranteed
         for: 30m

@@ -22,7 +22,7 @@ function policiesOf(queue: Queue, queues: Queue[], resource: Resource): string[]
   if (usageHalfLife) parts.push(`past usage ${withUnit(resource, amount(pastUsage?.[resource.key]))} (half-life ${usageHalfLife})`)
   if (idleGPUs) parts.push(`idle GPUs are ${idleGPUs.onlyReports ? 'reported' : 'released'} after ${formatDuration(1000 * idleGPUs.timeoutSeconds)}`)
   if (budget?.used === 0) parts.push(`${budget.gpuHours} GPU hours a month, with no usage reported yet`)
-  else if (budget) parts.push(`${budget.used.toFixed(2)} of ${budget.gpuHours} GPU hours used this month`)
+  else if (budget) parts.push(`${(Math.floor(budget.used * 100) / 100).toFixed(2)} of ${budget.gpuHours} GPU hours used this month`)
   if (budget && budget.used >= budget.gpuHours) parts.push('goes last')
   return [...parts, ...(queue.warnings ?? []).map((warning) => `warning: ${warning}`)]
 }
