@@ -61,7 +61,9 @@ func TestPathsAreRewrittenPerServer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFront(kinds[tc.kind], "/notebooks/team/lab/")
-			f.Transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("tcp", inner.Listener.Addr().String()) }}
+			f.Transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+				return net.Dial("tcp", inner.Listener.Addr().String())
+			}}
 			outer := httptest.NewServer(f)
 			defer outer.Close()
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, outer.URL+tc.asked, strings.NewReader("{}"))

@@ -66,6 +66,7 @@ func (a *API) serveLanding(w http.ResponseWriter, r *http.Request, namespace, na
 		}
 		query := r.URL.Query()
 		query.Set(passParameter, pass)
+		//nolint:gosec // The origin comes from the configuration.
 		http.Redirect(w, r, origin+r.URL.EscapedPath()+"?"+query.Encode(), http.StatusFound)
 		return nil
 	}

@@ -91,7 +91,7 @@ func Start(t testing.TB, idle time.Duration, command ...string) *Agent {
 	go func() { a.Ended <- a.Wait() }()
 	t.Cleanup(func() {
 		_ = a.Process.Signal(syscall.SIGTERM) // It may have ended.
-		<-a.Ended //nolint:errcheck // The signal is the expected cause.
+		<-a.Ended                             //nolint:errcheck // The signal is the expected cause.
 	})
 	return a
 }

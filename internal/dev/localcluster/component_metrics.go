@@ -31,7 +31,7 @@ const (
 const (
 	portAlertRules = OperatorsComponent + "/rules"
 	// podCredentials is the directory of a pod's token and CA certificate.
-	podCredentials = "/var/run/secrets/kubernetes.io/serviceaccount/" //nolint:gosec // a path
+	podCredentials = "/var/run/secrets/kubernetes.io/serviceaccount/"
 )
 
 // monitoringServer is a process that runs with the arguments, files and permissions of one of the chart's Deployments.

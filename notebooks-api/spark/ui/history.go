@@ -101,7 +101,7 @@ func applicationID(job *jobview.Job) string {
 // lookupNamespace returns the namespace that an application ran in, according to its event log. It returns an empty
 // string if there is no log.
 func (h *history) lookupNamespace(ctx context.Context, server *url.URL, id string) (string, error) {
-	address := server.JoinPath("api/v1/applications", id, "environment").String()
+	address := server.JoinPath("api/v1/applications", url.PathEscape(id), "environment").String()
 	if known, found := h.namespaces.Get(address); found {
 		return known.(string), nil
 	}
