@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -21,7 +22,8 @@ func flagUsages(flags *pflag.FlagSet) string {
 		}
 		plain.AddFlag(&flag)
 	})
-	return plain.FlagUsages()
+	const columns = 130
+	return plain.FlagUsagesWrapped(columns)
 }
 
 // addGroup adds commands that the help lists under one title.
@@ -31,6 +33,21 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 		cmd.GroupID = title
 	}
 	root.AddCommand(commands...)
+}
+
+// inheritExamples gives each group of commands that has no example the first one-line example of its first subcommands.
+func inheritExamples(root *cobra.Command) {
+	const most = 3
+	for _, group := range root.Commands() {
+		var examples []string
+		for _, cmd := range group.Commands() {
+			first, _, _ := strings.Cut(cmd.Example, "\n")
+			if strings.HasPrefix(first, "  muster "+group.Name()+" ") && !strings.HasSuffix(first, `\`) && len(examples) < most {
+				examples = append(examples, first)
+			}
+		}
+		group.Example = cmp.Or(group.Example, strings.Join(examples, "\n"))
+	}
 }
 
 // moveGlobalFlags replaces the connection flags on every help page with a pointer to the command "options", as kubectl does.

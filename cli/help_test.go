@@ -46,8 +46,8 @@ func invocations(t *testing.T, example string) (calls [][]string) {
 }
 
 func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
-	for _, cmd := range documented(NewRoot("muster")) {
-		shown := cmd.HasSubCommands() // The help of a group lists its commands.
+	for _, cmd := range append(documented(NewRoot("muster")), NewRoot("muster")) {
+		shown := false
 		for _, args := range invocations(t, cmd.Example) {
 			called, rest, err := NewRoot("muster").Find(args)
 			err = errors.Join(err, called.ParseFlags(rest), called.ValidateArgs(called.Flags().Args()),
@@ -55,7 +55,7 @@ func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 			if err != nil {
 				t.Errorf("muster %s: %v", strings.Join(args, " "), err)
 			}
-			shown = shown || called.CommandPath() == cmd.CommandPath()
+			shown = shown || called.CommandPath() == cmd.CommandPath() || cmd.HasSubCommands()
 		}
 		if !shown {
 			t.Errorf("%s has no example", cmd.CommandPath())
@@ -68,16 +68,17 @@ func TestEveryFlagIsInTheHelpOrInTheOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := NewRoot("muster")
+	unwrap := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	root, options := NewRoot("muster"), unwrap(options)
 	for _, cmd := range append(documented(root), root) {
-		help := helpOf(t, cmd)
+		help := unwrap(helpOf(t, cmd))
 		if !strings.Contains(help, `Use "muster options"`) {
 			t.Errorf("the help of %s does not mention the options", cmd.CommandPath())
 		}
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
 			flags.VisitAll(func(f *pflag.Flag) {
 				_, usage := pflag.UnquoteUsage(f)
-				usage, _, _ = strings.Cut(usage, "\n")
+				usage = unwrap(usage)
 				global := root.PersistentFlags().Lookup(f.Name) == f
 				if !f.Hidden && (strings.Contains(help, usage) == global || global && !strings.Contains(options, usage)) {
 					t.Errorf("%s: --%s is missing, or on the wrong page", cmd.CommandPath(), f.Name)

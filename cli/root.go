@@ -50,6 +50,7 @@ func NewRoot(called string) *cobra.Command {
 It uses the same kubeconfig, context and namespace as kubectl, or the server of "muster login".
 
 Name a workload as NAME, or as KIND/NAME if several kinds have that name, such as spark/pi or job/train.`,
+		Example:      "  muster submit -f job.yaml\n  muster explain train",
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	if strings.HasPrefix(filepath.Base(called), "kubectl-") {
@@ -75,6 +76,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c))
 	addGroup(root, "Back up and restore", backup.NewCommand(c), backup.NewRestoreCommand(c))
+	inheritExamples(root)
 	moveGlobalFlags(root)
 	completer{c}.addCompletions(root)
 	apiclient.UnwrapAuthErrors(root)

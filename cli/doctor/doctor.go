@@ -195,7 +195,7 @@ func Examine(ctx context.Context, c *Cluster, names ...string) *Report {
 // notChecked returns the finding for a check that failed with an error.
 func notChecked(err error) Finding {
 	f := Finding{Level: NotChecked, Problem: err.Error(), Fix: "Try again."}
-	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
+	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) || apierrors.IsMethodNotSupported(err) { // muster-api only reads.
 		f.Fix, f.Forbidden = "Run muster doctor with an administrator's kubeconfig.", true
 	}
 	return f

@@ -96,6 +96,9 @@ func TestAnEstimateWaitsForTheEndOfAWindow(t *testing.T) {
 	if all[first].At.Sub(end).Abs() > time.Minute || all[second].At.Sub(end.Add(time.Hour)).Abs() > time.Minute {
 		t.Errorf("the estimates are %+v for a window until %s", all, end)
 	}
+	if all[first].Earliest.Before(end.Add(-time.Second)) {
+		t.Errorf("the range begins at %s, in the window", all[first].Earliest)
+	}
 }
 
 func TestAHypotheticalGangIsEstimatedLikeARealOne(t *testing.T) {

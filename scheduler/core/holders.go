@@ -14,6 +14,8 @@ type NodeRecord struct {
 	Name, Flavor string
 	// Window names an active window.
 	Window string
+	// InMaintenance is true if an active window has no queues.
+	InMaintenance bool
 	// Labels holds the node's labels. Callers must not change the map.
 	Labels                 map[string]string
 	Ready, Unschedulable   bool
@@ -78,10 +80,11 @@ func (m *Machine) Node(name string) (r NodeRecord, found bool) {
 
 func (m *Machine) nodeRecord(row *cluster.Row) NodeRecord {
 	n := row.Node
+	isInWindow, owners := m.windows.Owners(n.Name)
 	return NodeRecord{
 		Name: n.Name, Flavor: n.Flavor, Labels: n.Labels, Ready: n.Ready, Unschedulable: n.Unschedulable,
 		Allocatable: n.Allocatable, Available: row.Free.Positive(),
-		Zones: zoneRecords(row), Holders: m.holders(n.Name), Window: m.windows.ActiveOn(n.Name),
+		Zones: zoneRecords(row), Holders: m.holders(n.Name), Window: m.windows.ActiveOn(n.Name), InMaintenance: isInWindow && len(owners) == 0,
 	}
 }
 

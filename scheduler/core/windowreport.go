@@ -349,6 +349,9 @@ func describeLaterWindows(m *Machine, g *group, start time.Time) (sentences []st
 	if len(later) > 0 {
 		sentences = []string{"Before its start, some of its nodes are reserved by the window " + listWindows(later) + "."}
 	}
+	if g.overCap() != nil { // A reservation lifts no limit.
+		return sentences
+	}
 	own := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
 		isTooLate := !start.IsZero() && w.Start.After(start)
 		return w.State != window.Upcoming || !s.Owns(w) || isTooLate

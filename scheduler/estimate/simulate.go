@@ -41,6 +41,8 @@ type wait struct {
 	since time.Time
 	// low, median and high are the quantiles of the logarithm of the wait. They are not set if missing is.
 	low, median, high float64
+	// floor is a lower limit for the range, or zero. Chance cannot start a gang before the end of a window.
+	floor float64
 	// isBound is true if the gang can start at any time before high, because some runtimes are unknown.
 	isBound bool
 	missing Missing
@@ -77,7 +79,9 @@ func Simulate(s *Snapshot) *Simulation {
 		w := wait{since: r.WaitsSince, missing: missing}
 		if samples := samplesOf(r.Gang, futures, s.Now); samples != nil {
 			w.low, w.median, w.high = quantile(samples, tail), quantile(samples, .5), quantile(samples, 1-tail)
-			w.isBound, w.missing = lacksRuntimes, ""
+			if w.isBound, w.missing = lacksRuntimes, ""; s.Waiters[i].AwaitsWindow {
+				w.floor = samples[0]
+			}
 		}
 		result.waits[r.Gang] = w
 	}

@@ -52,6 +52,8 @@ type Waiter struct {
 	Request, Kind unique.Handle[string]
 	// NotBefore is the end of a backoff, or zero.
 	NotBefore time.Time
+	// AwaitsWindow is true if the gang needs nodes that a window has closed.
+	AwaitsWindow bool
 	// Evictable is true if the gang can be backfilled because of a predicted runtime.
 	Evictable bool
 	// Stay has no IsIn.

@@ -56,7 +56,7 @@ func (a *API) Node(r *http.Request) (*v1.Node, error) {
 
 func (a *API) nodeOf(r *core.NodeRecord, sees func(namespace string) (bool, error)) (v1.Node, error) {
 	n := v1.Node{Name: r.Name, State: stateOf(r), GPU: modelOf(r.Labels), Allocatable: amountsOf(r.Allocatable), Free: amountsOf(r.Available)}
-	n.Flavor, n.Window = r.Flavor, r.Window
+	n.Flavor, n.Window, n.InMaintenance = r.Flavor, r.Window, r.InMaintenance
 	if a.Quarantine != nil {
 		n.Quarantine = a.Quarantine(r.Name)
 	}

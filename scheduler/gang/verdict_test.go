@@ -96,7 +96,7 @@ func TestASummaryIsShortAndWhole(t *testing.T) {
 func TestALongSummaryEndsWithAWholeWord(t *testing.T) {
 	detail := "spec.deserved[nvidia.com/gpu]=8 brings the total of the child queues of research to 16, above the limit of 8"
 	w := gang.Verdict{Code: gang.Barred, Detail: "queue nlp is invalid: " + detail + "; lower the value"}.Describe()
-	if !strings.HasSuffix(w.Summary, " to 16…") || !strings.Contains(w.String(), detail) {
+	if !strings.HasSuffix(w.Summary, " to 16…") || !strings.Contains(w.String(), detail) || strings.Contains(w.String(), "…") {
 		t.Errorf("got %+v", w)
 	}
 }

@@ -28,6 +28,8 @@ type Node struct {
 	Flavor string `json:"flavor,omitempty"`
 	// Window is the name of a maintenance window or a reservation that is active on the node.
 	Window string `json:"window,omitempty"`
+	// InMaintenance is true if an active window has no queues.
+	InMaintenance bool `json:"inMaintenance,omitempty"`
 	// Quarantine describes why the node is quarantined. It names no tenants.
 	Quarantine string `json:"quarantine,omitempty"`
 	// GPU is the node's GPU model, taken from a node label.

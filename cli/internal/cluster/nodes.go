@@ -179,8 +179,11 @@ func share(n *corev1.Node, used corev1.ResourceList, name corev1.ResourceName) s
 
 // windowOf returns an addition to the state of a node in an active window, or "".
 func (d claimableDevices) windowOf(n *corev1.Node) string {
-	if name := d[n.Name].Window; name != "" {
-		return ", reserved by the window " + name
+	switch node := d[n.Name]; {
+	case node.InMaintenance:
+		return ", in the maintenance window " + node.Window
+	case node.Window != "":
+		return ", reserved by the window " + node.Window
 	}
 	return ""
 }

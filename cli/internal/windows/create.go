@@ -332,9 +332,12 @@ func awaitEmpty(
 }
 
 func progressOf(w *explainv1.Window) string {
-	text := "Waiting for the start at " + formatTime(w.Start) + "; " + output.Count(w.Occupied-w.Staying, "workload") + " will leave"
-	if w.State == "Active" {
-		text = "Waiting for " + output.Count(w.Occupied-w.Staying, "workload") + " to leave"
+	leaving, start := w.Occupied-w.Staying, "Waiting for the start at "+formatTime(w.Start)
+	switch {
+	case w.State == "Active":
+		return "Waiting for " + output.Count(leaving, "workload") + " to leave."
+	case leaving > 0:
+		return start + "; " + output.Count(leaving, "workload") + " will leave."
 	}
-	return text + "."
+	return start + "."
 }

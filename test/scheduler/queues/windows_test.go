@@ -68,7 +68,7 @@ func TestAWindowDrainsNodesAndEnds(t *testing.T) {
 	s.must(c.Outage(ctx, testcluster.MusterComponent))
 	s.submitJob("narrow", 1, "")
 	s.run("narrow", 1)
-	s.requireOutput("nodes", "ready, reserved by the window repair")
+	s.requireOutput("nodes", "ready, in the maintenance window repair")
 	s.requireOutput("explain wide", "reserved by the window repair")
 	s.requireOutput("whatif 2 --gpus 2 --queue lab", "reserved by the window repair")
 	s.requireOutput("window create course "+node+" --start 1h --duration 1h --queue lab --dry-run", "window repair", "overlaps on 1 node")

@@ -3333,6 +3333,7 @@ export interface components {
             };
             gpu?: string;
             holders?: components["schemas"]["GangAllocation"][] | null;
+            inMaintenance?: boolean;
             name: string;
             others?: components["schemas"]["NodeAllocation"];
             quarantine?: string;
