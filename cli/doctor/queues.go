@@ -111,9 +111,8 @@ func (t *tenancy) invalidQueues() []Finding {
 					Fix: "kubectl edit queue " + name,
 				})
 			case condition["message"] != nil && condition["message"] != "":
-				found = append(found, Finding{
-					Level: Warning, Problem: fmt.Sprintf("In queue %s, %s.", name, condition["message"]), Fix: "kubectl edit queue " + name,
-				})
+				problem := strings.Replace(fmt.Sprintf("In queue %s, %s.", name, condition["message"]), "?.", "?", 1)
+				found = append(found, Finding{Level: Warning, Problem: problem, Fix: "kubectl edit queue " + name})
 			}
 		}
 	}

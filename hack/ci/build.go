@@ -38,13 +38,15 @@ func (b build) command(dir, verb string, args []string) *exec.Cmd {
 	if b.race {
 		// By default, the race detector sleeps for 1 s when each test binary exits.
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
+		// The packages of raceFlags would otherwise allocate without the detector's knowledge, so it would report reused memory.
+		cmd.Env = append(cmd.Env, "GOEXPERIMENT="+os.Getenv("GOEXPERIMENT")+",nosizespecializedmalloc")
 	}
 	return cmd
 }
 
 // codecs are libraries that loop over bytes, which the race detector makes many times slower.
 var codecs = []string{
-	"compress/...", "encoding/json", "regexp/...", "go.yaml.in/...", "sigs.k8s.io/json/...",
+	"compress/...", "encoding/json/...", "regexp/...", "go.yaml.in/...", "sigs.k8s.io/json/...",
 }
 
 // raceFlags turns the race detector off in the codecs and in SQLite, whose memory it cannot see anyway. The codecs

@@ -52,7 +52,7 @@ func (m *Machine) victimsOf(g *group, units []preemption.Unit) []gang.Victims {
 // victim exceeded.
 func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 	victim, late := u.Gang, u.Loss.Late
-	name, g := "another tenant", m.groups[victim]
+	name, g := "a job in another namespace", m.groups[victim]
 	if owner := preemptor.decl.Owner; owner.Namespace == g.decl.Owner.Namespace {
 		name = owner.Name
 	}

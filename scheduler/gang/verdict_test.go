@@ -53,7 +53,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 		"waiting for its turn in queue nlp. 2nd in line; moe-12 is first. While reserved nodes are idle, a short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m.": {
 			Code: gang.Behind, Queue: "nlp", Position: 2, WaitingFor: gang.Object{Kind: "PodGroup", Name: "moe-12"}},
 		"waiting for its turn in queue nlp. 2nd in line.": {Code: gang.Behind, Queue: "nlp", Position: 2, HasRuntime: true},
-		"waiting for preempted pods to end. 4 pods of first, 2 pods of other tenants.": {
+		"waiting for preempted pods to end. 4 pods of first, 2 pods in other namespaces.": {
 			Code: gang.MakingRoom, Words: gang.WaitingForVictims([]gang.Victims{{Pods: 2}, {Owner: "first", Pods: 4}}, false)},
 		"can't start yet: pods expected in namespace a never appeared. Paused until 12:00 UTC. See why they were not created.": {
 			Code: gang.BackedOff, Words: gang.NeverCame("a", 1, noon, gang.Object{Kind: "PodGroup"})},

@@ -14,7 +14,7 @@ type Victims struct {
 	Pods  int
 }
 
-// SayVictims describes the evicted pods by owner, such as "4 pods of first, 2 pods of other tenants".
+// SayVictims describes the evicted pods by owner, such as "4 pods of first, 2 pods in other namespaces".
 func SayVictims(all []Victims) string {
 	var parts []string
 	others := 0
@@ -26,7 +26,7 @@ func SayVictims(all []Victims) string {
 		parts = append(parts, fmt.Sprintf("%s of %s", Count(v.Pods, ""), v.Owner))
 	}
 	if others > 0 {
-		parts = append(parts, Count(others, "")+" of other tenants")
+		parts = append(parts, Count(others, "")+" in other namespaces")
 	}
 	return strings.Join(parts, ", ")
 }

@@ -37,7 +37,7 @@ func (p *Plugin) Filter(_ context.Context, state fwk.CycleState, pod *v1.Pod, in
 	if c.place == nil && !runsOnCordonedNodes(pod) {
 		if window := p.Board.WindowOn(name); window != "" {
 			p.Contention.Awaited(name)
-			return fwk.NewStatus(fwk.UnschedulableAndUnresolvable, "the node is reserved by the window "+window)
+			return fwk.NewStatus(fwk.UnschedulableAndUnresolvable, "node(s) were reserved by the window "+window)
 		}
 	}
 	held, zones := p.Board.Held(name), p.Board.Zones(name)

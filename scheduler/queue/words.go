@@ -110,7 +110,7 @@ func (r *Refusal) fix() string {
 	if resource.IsSingular(r.Resource, lack) {
 		are = "is"
 	}
-	text := fmt.Sprintf("The job can start once %s %s released", resource.Number(r.Resource, lack), are)
+	text := fmt.Sprintf("The job can start once %s %s released", resource.Describe(r.Resource, lack), are)
 	if r.OfCluster() {
 		return text + " or reclaimed. If that takes too long, add nodes."
 	}
