@@ -73,7 +73,9 @@ func (c *Calibration) Apply(s *Simulation) map[gang.ID]Estimate {
 	low, high := min(quantile(scores, tail), 0), max(quantile(scores, 1-tail), 0)
 	estimates := make(map[gang.ID]Estimate, len(s.waits))
 	for id, w := range s.waits {
-		at := func(score float64) time.Time { return s.At.Add(durationOf(max(w.median+score*w.spread(score > 0), w.floor))) }
+		at := func(score float64) time.Time {
+			return s.At.Add(durationOf(max(w.median+score*w.spread(score > 0), w.floor)))
+		}
 		switch {
 		case w.missing != "":
 			estimates[id] = Estimate{Missing: w.missing}
