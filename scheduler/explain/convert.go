@@ -49,7 +49,7 @@ func verdictOf(verdict *gang.Verdict) v1.Verdict {
 	words, counts := verdict.Describe(), verdict.Counts()
 	v := v1.Verdict{
 		Code: string(verdict.Code), Cause: string(verdict.Cause()), NeedsAction: verdict.Cause().NeedsAction(),
-		Message: words.String(), Summary: words.Summary, Evidence: words.Evidence, Cure: words.Fix,
+		Message: verdict.String(), Summary: words.Summary, Evidence: words.Evidence, Cure: words.Fix,
 		Counts: slices.DeleteFunc(slices.Clone(words.Evidence), func(s string) bool { return !slices.Contains(counts, s) }),
 		Role:   verdict.Role, Placed: verdict.Placed, Wanted: verdict.Wanted, Missing: amountsOf(verdict.Missing), Nodes: verdict.Nodes,
 	}

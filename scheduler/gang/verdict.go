@@ -178,7 +178,10 @@ func (v Veto) String() string {
 }
 
 // Describe returns the human-readable text of the verdict.
-func (v Verdict) Describe() Words {
+func (v Verdict) Describe() Words { return v.words().fit() }
+
+// words is like Describe, but does not shorten the summary.
+func (v Verdict) words() Words {
 	var w Words
 	switch v.Code {
 	case Refused, Barred:
@@ -210,7 +213,7 @@ func (v Verdict) Describe() Words {
 		w.Summary = "running, but its next pod " + strings.Replace(w.Summary, "waiting", "is waiting", 1)
 	}
 	w.Fix = cmp.Or(v.Words.Fix, w.Fix)
-	return w.fit()
+	return w
 }
 
 // Add returns a copy of the verdict with the given sentences added to its evidence.
@@ -230,7 +233,7 @@ func (v Verdict) OrBetter(better Words) Verdict {
 }
 
 // String returns the full text of the verdict.
-func (v Verdict) String() string { return v.Describe().String() }
+func (v Verdict) String() string { return v.words().String() }
 
 // defaultSummaries holds the summaries for verdicts that have no more specific text.
 var defaultSummaries = map[Code]string{

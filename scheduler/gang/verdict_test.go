@@ -95,9 +95,12 @@ func TestASummaryIsShortAndWhole(t *testing.T) {
 
 func TestALongSummaryEndsWithAWholeWord(t *testing.T) {
 	detail := "spec.deserved[nvidia.com/gpu]=8 brings the total of the child queues of research to 16, above the limit of 8"
-	w := gang.Verdict{Code: gang.Barred, Detail: "queue nlp is invalid: " + detail + "; lower the value"}.Describe()
-	if !strings.HasSuffix(w.Summary, " to 16…") || !strings.Contains(w.String(), detail) || strings.Contains(w.String(), "…") {
+	v := gang.Verdict{Code: gang.Barred, Detail: "queue nlp is invalid: " + detail + "; lower the value"}
+	if w := v.Describe(); !strings.HasSuffix(w.Summary, " to 16…") || !strings.Contains(w.String(), detail) {
 		t.Errorf("got %+v", w)
+	}
+	if text := v.String(); strings.Count(text, "nlp is invalid") != 1 || !strings.Contains(text, detail) {
+		t.Errorf("the full text does not have the summary once: %s", text)
 	}
 }
 

@@ -21,12 +21,6 @@ func (w Words) IsZero() bool { return w.Summary == "" && len(w.Evidence) == 0 &&
 
 // String joins the summary, the evidence and the fix.
 func (w Words) String() string {
-	// A shortened summary is not repeated before its full text.
-	if kept, _, isCut := strings.Cut(w.Summary, "…"); isCut && kept != "" && len(w.Evidence) > 0 {
-		if rest, isWhole := strings.CutPrefix(w.Evidence[0], upper(kept)); isWhole {
-			w.Summary, w.Evidence = kept+rest, w.Evidence[1:]
-		}
-	}
 	var b strings.Builder
 	b.WriteString(w.Summary)
 	for _, more := range append(w.Evidence[:len(w.Evidence):len(w.Evidence)], w.Fix) {
