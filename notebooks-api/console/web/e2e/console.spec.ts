@@ -126,7 +126,7 @@ test('the nodes page has a timeline of windows and booked jobs', async ({ page }
   const rows = page.getByRole('region', { name: 'Timeline' }).getByRole('listitem')
   await expect(rows).toContainText([/course reserved for teaching/, /promised start in queue nlp/, /firmware.*1 workload will not leave/, /typo.*"<b>"/])
   const [track, bar] = await Promise.all([rows.nth(2).locator('.track').boundingBox(), rows.nth(2).locator('i').boundingBox()])
-  expect((bar?.width ?? 0) / (track?.width ?? 1)).toBeCloseTo(5 / 11, 1)
+  expect((bar?.width ?? 0) / (track?.width ?? 1)).toBeCloseTo(Math.sqrt(10 / 11) - Math.sqrt(5 / 11), 1)
   await expectAccessible(page)
 })
 

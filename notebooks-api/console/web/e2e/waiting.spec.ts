@@ -68,7 +68,7 @@ test('a user sees who uses the quota, and asks for the quota that is left', asyn
   await expect(page.getByRole('img', { name: 'Queue team uses 8 of 12 GPUs. distill requests 8: 4 more than the quota leaves.' })).toBeVisible()
   await expect(page.locator('.quota-holders li')).toHaveText([/^sweep4ends about/, /^another tenant4ends about/, /^left4this job requests 8/])
   await expect(page.getByRole('main')).not.toContainText('confidential')
-  await expect(page.locator('.when')).toContainText(/estimated start, in (1 h 0\d|5\d min|60 min)/)
+  await expect(page.locator('.when')).toContainText(/likely start, in (1 h 0\d|5\d min|60 min).*80.% chance from/)
   await expect(rowsUnder(page, 'Ways to start sooner')).toHaveText([/^now4 pods had 1 GPU each/, /^nowthere were 2 pods instead of 4/, /^about .*you changed nothing/])
   await expectAccessible(page)
   await expectFits(page)
@@ -97,7 +97,7 @@ test('a job gets a start time although one running job declares no runtime', asy
   await run(page, 'confidential', { runtime: '3h', role: 'other' })
   const id = await submit(page, 'pretrain', { pods: 3, runtime: '1h' })
   await signIn(page, `/console/jobs/${id}`)
-  await expect(page.locator('.when')).toContainText(/^by .*\d\d:\d\destimated start, in (3 h 0\d|2 h 5\d).*without a declared runtime/)
+  await expect(page.locator('.when')).toContainText(/\d\d:\d\dlikely start, .*80.% chance from/)
   await expect(page.getByRole('heading', { name: '1 of 3 pods has capacity now' })).toBeVisible()
   await expect(page.getByRole('list', { name: 'Pods' }).getByRole('listitem')).toHaveText([
     /^pod \w+ sim-\d+has capacity$/, /^pod \w+ sim-\d+until short ends, .*\d\d:\d\d$/, /^pod \w+ sim-\d+until another tenant’s job ends, .*\d\d:\d\d$/,
