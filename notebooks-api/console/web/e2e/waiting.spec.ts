@@ -106,7 +106,7 @@ test('a job gets a start time although one running job declares no runtime', asy
   await expectFits(page)
 
   await page.goto('/console/what-if?workers=2&gpus=4&cpus=1&memory=1&queue=foreign')
-  await expect(page.locator('.when')).toContainText(/^by .*estimated start, in (4 h 0\d|3 h 5\d)/)
+  await expect(page.locator('.when')).toContainText(/\d\d:\d\dlikely start, .*80.% chance from/)
   await expect(page.getByLabel('Queue').getByRole('option')).toHaveText(['queue default', 'queue speech', 'queue vision'])
   await expectAccessible(page)
 })
