@@ -36,7 +36,7 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 		}},
 		{v1alpha1.QueueUsageHalfLifeAnnotation, "use a duration such as 7d or 12h", func(text string) error {
 			d, err := timespan.Parse(text)
-			return setIfPositive(&s.UsageHalfLife, d, cmp.Or(err, checkUnit(text)))
+			return setIfPositive(&s.UsageHalfLife, d, cmp.Or(err, timespan.CheckUnit(text)))
 		}},
 		{v1alpha1.QueueBudgetAnnotation, "use a positive number of hours without a unit, such as 5000", func(text string) error {
 			hours, err := strconv.ParseFloat(text, 64)
@@ -44,7 +44,7 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 		}},
 		{v1alpha1.QueueIdleGPUTimeoutAnnotation, "use a duration from 1m to 7d, or 0 for none", func(text string) error {
 			d, err := timespan.ParseOrZero(text)
-			if isInRange := d == 0 || d >= time.Minute && d <= 7*24*time.Hour; cmp.Or(err, checkUnit(text)) != nil || !isInRange {
+			if isInRange := d == 0 || d >= time.Minute && d <= 7*24*time.Hour; cmp.Or(err, timespan.CheckUnit(text)) != nil || !isInRange {
 				return errInvalidPolicy
 			}
 			s.IdleGPUTimeout = &d
@@ -65,14 +65,6 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 }
 
 var errInvalidPolicy = errors.New("invalid value")
-
-// checkUnit refuses a duration without a unit, which would count as seconds.
-func checkUnit(text string) error {
-	if n, err := strconv.ParseFloat(text, 64); err == nil && n != 0 {
-		return errInvalidPolicy
-	}
-	return nil
-}
 
 func setIfPositive[T ~int64 | ~float64](into *T, value T, err error) error {
 	if isValid := err == nil && value > 0 && !math.IsInf(float64(value), 0); !isValid {

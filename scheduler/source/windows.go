@@ -136,7 +136,7 @@ const defaultLead = 24 * time.Hour
 func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 	spec := &o.Spec
 	length, err := timespan.ParseOrZero(cmp.Or(spec.Duration, "0s"))
-	if err != nil || spec.Duration != "" && length <= 0 {
+	if cmp.Or(err, timespan.CheckUnit(spec.Duration)) != nil || spec.Duration != "" && length <= 0 {
 		return fmt.Errorf("invalid duration %q: use a value such as 90m, 4h or 2d", spec.Duration)
 	}
 	switch w.Lead = defaultLead; {
@@ -175,7 +175,7 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 		w.End = w.Start.Add(length)
 	}
 	if spec.LeadTime != "" {
-		if w.Lead, err = timespan.ParseOrZero(spec.LeadTime); err != nil {
+		if w.Lead, err = timespan.ParseOrZero(spec.LeadTime); cmp.Or(err, timespan.CheckUnit(spec.LeadTime)) != nil {
 			return fmt.Errorf("invalid leadTime %q: use a value such as 0s, 90m or 2d", spec.LeadTime)
 		}
 	}

@@ -34,6 +34,8 @@ func TestAWindowHasItsCurrentOrNextOccurrence(t *testing.T) {
 		{`nodeSelector: {}, start: "2030-04-01T00:00:00Z", leadTime: 0s`, "05-01T00:00", "Active 04-01T00:00 01-01T00:00 0s"},
 		{`nodes: [a], start: "2030-04-01T00:00:00Z", duration: 1d`, "04-02T00:00", "Ended 04-01T00:00 04-02T00:00 24h0m0s"},
 		{`nodes: [a], schedule: "@daily", duration: soon`, "04-02T00:00", `invalid duration "soon"`},
+		{`nodes: [a], schedule: "@daily", duration: "90"`, "04-02T00:00", `invalid duration "90"`},
+		{`nodes: [a], schedule: "@daily", duration: 1h, leadTime: "90"`, "04-02T00:00", `invalid leadTime "90"`},
 		{`nodes: [a], schedule: "0 9 * * TUE", duration: 8d`, "04-02T00:00", "lasts until the next start"},
 		{`nodes: [a], schedule: "0 0 30 2 *", duration: 1h`, "04-02T00:00", "has no start"},
 		{`nodes: [a], schedule: "@daily", duration: 1h, timeZone: Paris`, "04-02T00:00", "not a known time zone"},

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
@@ -114,11 +113,8 @@ func (r *creation) complete(cmd *cobra.Command, nodes []string) (err error) {
 		spec.Nodes = append(spec.Nodes, nodeName(node))
 	}
 	for flag, text := range map[string]string{"duration": spec.Duration, "lead-time": spec.LeadTime} {
-		if number, err := strconv.Atoi(strings.TrimSpace(text)); err == nil && number > 0 { // Slurm reads it as minutes, and Muster as seconds.
-			return fmt.Errorf("invalid --%s: %d has no unit: %s", flag, number, timespan.Hint)
-		}
 		if _, invalid := timespan.Parse(text); invalid == nil {
-			if err := timespan.CheckNew(text); err != nil {
+			if err := cmp.Or(timespan.CheckUnit(text), timespan.CheckNew(text)); err != nil {
 				return fmt.Errorf("invalid --%s: %w", flag, err)
 			}
 		}

@@ -32,7 +32,7 @@ func TestTheStartIsATimeOrADelay(t *testing.T) {
 func TestADurationNeedsAUnit(t *testing.T) {
 	r := &creation{}
 	r.window.Spec.Duration = "90"
-	if err := r.complete(&cobra.Command{}, []string{"node-1"}); err == nil || !strings.Contains(err.Error(), "90 has no unit") {
+	if err := r.complete(&cobra.Command{}, []string{"node-1"}); err == nil || !strings.Contains(err.Error(), `"90" has no unit`) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -66,6 +66,14 @@ func CheckNew(text string) error {
 	return err
 }
 
+// CheckUnit returns an error for a number without a unit, except for zero. [Parse] reads it as seconds, but Slurm as minutes.
+func CheckUnit(text string) error {
+	if text = strings.TrimSpace(text); plain.MatchString(text) && strings.Trim(text, "0") != "" {
+		return fmt.Errorf("the duration %.40q has no unit: %s", text, Hint)
+	}
+	return nil
+}
+
 // ParseOrZero is like [Parse], but also accepts zero and every other non-negative result of [time.ParseDuration], up to
 // [Forever]. Use ParseOrZero for settings in which zero turns a timeout off.
 func ParseOrZero(text string) (time.Duration, error) {
