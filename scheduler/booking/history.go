@@ -1,16 +1,19 @@
 package booking
 
 import (
+	"maps"
 	"slices"
 	"time"
+
+	"muster.sh/muster/scheduler/gang"
 )
 
 // History records the runtimes of ended gangs: the latest runs of each class, and the latest runs overall.
 type History struct {
 	took []time.Duration
 	runs map[Class]*runs
-	// used holds the ratios of the actual to the declared runtime of the latest gangs that declared one.
-	used []float64
+	// used holds, for each namespace, the ratios of the actual to the declared runtime of the latest gangs that declared one.
+	used map[string][]float64
 	// last is the sequence number of the latest run.
 	last uint64
 }
@@ -40,8 +43,8 @@ const (
 	// lastRuns is the number of an application's latest runs that determine its maximum runtime. These runs are ignored
 	// if the longest run exceeds their median multiplied by erratic.
 	lastRuns, erratic = 5, 2
-	// maxClasses is the maximum number of remembered classes.
-	maxClasses = 40_000
+	// maxClasses is the maximum number of remembered classes, and maxNamespaces of namespaces with declared runtimes.
+	maxClasses, maxNamespaces = 40_000, 5000
 	// untried is the expected runtime of a gang that starts before any gang has ended.
 	untried = time.Hour
 )
@@ -57,15 +60,20 @@ func (h *History) Add(took time.Duration, of ...Class) {
 }
 
 // AddDeclared records how long a gang ran compared with its declared runtime, unless that is zero.
-func (h *History) AddDeclared(took, declared time.Duration) {
-	if declared > 0 {
-		h.used = newest(append(h.used, float64(took)/float64(declared)), maxTook)
+func (h *History) AddDeclared(id gang.ID, took, declared time.Duration) {
+	if declared <= 0 {
+		return
 	}
+	if h.used == nil || len(h.used) > maxNamespaces {
+		h.used = map[string][]float64{}
+	}
+	_, namespace, _ := id.Split()
+	h.used[namespace] = newest(append(h.used[namespace], float64(took)/float64(declared)), maxTook)
 }
 
 // Excerpt returns a History that predicts the same for the given runs, and that later changes do not affect.
 func (h *History) Excerpt(of []Run) *History {
-	excerpt := &History{took: slices.Clip(h.took), used: slices.Clip(h.used), runs: map[Class]*runs{}}
+	excerpt := &History{took: slices.Clip(h.took), used: maps.Clone(h.used), runs: map[Class]*runs{}}
 	for i := range of {
 		for _, c := range of[i].Classes {
 			if r := h.runs[c]; r != nil && excerpt.runs[c] == nil {

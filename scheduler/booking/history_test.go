@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/gang/gangtest"
 )
 
@@ -109,5 +110,23 @@ func TestTheOldestAreForgotten(t *testing.T) {
 	}
 	if h.Longest(booking.Class{Namespace: "team", Application: "0"}) != 0 {
 		t.Error("all are remembered for ever")
+	}
+}
+
+func TestOnlyItsOwnNamespaceShortensADeclaredRuntime(t *testing.T) {
+	var h booking.History
+	for range 100 {
+		h.AddDeclared("podgroup/crashes/old", 10*time.Second, 10*time.Hour)
+	}
+	now := gangtest.Epoch0
+	for id, want := range map[gang.ID]time.Duration{"podgroup/crashes/new": time.Second, "podgroup/steady/new": time.Hour} {
+		run := booking.Run{Gang: id, Launched: now, Runtime: time.Hour, Declared: time.Hour}
+		var drawn []time.Duration
+		for sample := range uint64(21) {
+			drawn = append(drawn, h.Excerpt(nil).Runtimes(nil, now).DrawEnd(&run, now, sample).Sub(now).Round(time.Second))
+		}
+		if slices.Sort(drawn); drawn[len(drawn)/2] != want {
+			t.Errorf("%s runs for %v, want a median of %s", id, drawn, want)
+		}
 	}
 }

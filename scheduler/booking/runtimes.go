@@ -59,13 +59,15 @@ func (d *Runtimes) DrawEnd(r *Run, now time.Time, sample uint64) time.Time {
 	return now.Add(max(took-ran, time.Millisecond))
 }
 
-// draw returns a runtime above ran. A declared runtime is scaled by the part that an earlier gang used. Otherwise each class is
-// used with a probability that grows with its number of longer runs.
+// draw returns a runtime above ran. A declared runtime is scaled by the part that an earlier gang of the same namespace used, so
+// that one tenant's failing jobs do not shorten the jobs of others. Otherwise each class is used with a probability that grows with
+// its number of longer runs.
 func (d *Runtimes) draw(r *Run, ran time.Duration, dice *dice) time.Duration {
 	h := d.history
 	if r.Declared > 0 {
 		scaled := slices.Repeat([]time.Duration{r.Declared}, MinBasis) // A few short runs prove little.
-		for _, used := range h.used {
+		_, namespace, _ := r.Gang.Split()
+		for _, used := range h.used[namespace] {
 			scaled = append(scaled, time.Duration(min(used*float64(r.Declared), float64(longestRun))))
 		}
 		if took, found := dice.pickLonger(scaled, ran, 0); found {

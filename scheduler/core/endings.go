@@ -91,7 +91,7 @@ func (g *group) endsByItself() bool { return !g.decl.RunsForever || g.phase == L
 func (g *group) noteRun() {
 	if g.phase == Started && !g.launched.IsZero() && !g.decl.RunsForever {
 		g.history.Add(g.now.Sub(g.launched), g.runtimeClasses()...)
-		g.history.AddDeclared(g.now.Sub(g.launched), g.decl.Runtime)
+		g.history.AddDeclared(g.decl.ID, g.now.Sub(g.launched), g.decl.Runtime)
 	}
 }
 
