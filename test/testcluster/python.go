@@ -60,14 +60,7 @@ func fetchWheels(ctx context.Context, requirements, dir string) error {
 // they cannot be installed.
 func Jupyter(t *testing.T) string {
 	t.Helper()
-	directory := filepath.Join(testinstall.PythonFolder(t), "notebook")
-	python := filepath.Join(directory, "bin", "python")
-	testinstall.Once(t, directory, [][]string{
-		{"python3", "-m", "venv", directory},
-		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check",
-			"jupyterlab==4.7.0", "jupyter-server==2.21.3", "ipykernel==7.4.0", "nbclient==0.11.0"},
-	})
-	return python
+	return testinstall.Venv(t, "notebook", []string{"jupyterlab==4.7.0", "jupyter-server==2.21.3", "ipykernel==7.4.0", "nbclient==0.11.0"})
 }
 
 // Papermill returns a directory with papermill and the dependencies that JupyterLab does not provide.
@@ -95,13 +88,7 @@ func TensorBoard(t *testing.T) string {
 // KubeflowSDK returns the path of a Python on the host that has Kubeflow's SDK.
 func KubeflowSDK(t *testing.T) string {
 	t.Helper()
-	directory := filepath.Join(testinstall.PythonFolder(t), "kubeflow-0.5.0")
-	python := filepath.Join(directory, "bin", "python")
-	testinstall.Once(t, directory, [][]string{
-		{"python3", "-m", "venv", directory},
-		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "kubeflow[spark]==0.5.0"},
-	})
-	return python
+	return testinstall.Venv(t, "kubeflow-0.5.0", []string{"kubeflow[spark]==0.5.0"})
 }
 
 // JupyterServices returns a directory with the JavaScript modules of JupyterLab's web UI.

@@ -59,15 +59,9 @@ func Run(t *testing.T, server, token string) {
 // installSchemathesis installs schemathesis on first use and returns the path of its Python.
 func installSchemathesis(t *testing.T) string {
 	t.Helper()
-	dir := filepath.Join(testinstall.PythonFolder(t), "schemathesis-4.32.5-venv")
-	python := filepath.Join(dir, "bin", "python")
 	list := filepath.Join(t.TempDir(), "versions.txt")
 	if err := os.WriteFile(list, versions, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	testinstall.Once(t, dir, [][]string{
-		{"python3", "-m", "venv", dir},
-		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--requirement", list},
-	})
-	return python
+	return testinstall.Venv(t, "schemathesis-4.32.5-venv", []string{"--requirement", list})
 }

@@ -165,7 +165,8 @@ func (b *builder) parts(ctx context.Context, d Dist) ([]part, error) {
 	spark := part{
 		name: "spark-" + d.Version, step: "pack Spark " + d.Version,
 		key: key(slices.Concat(
-			[]string{rootfs.key, b.Line.Sdist.SHA256, string(entrypoint), string(decommission)}, pythonRecipe, b.Line.DropJars)...),
+			[]string{rootfs.key, b.Line.Sdist.SHA256, string(entrypoint), string(decommission), imagePython(ctx)},
+			pythonRecipe, b.Line.DropJars)...),
 		build: func(dest string) error { return buildSpark(ctx, d.Home, b.layerPath(rootfs), b.Line.DropJars, dest) },
 	}
 	classes := part{

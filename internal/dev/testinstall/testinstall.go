@@ -30,6 +30,19 @@ func PythonFolder(t *testing.T) string {
 	return dir
 }
 
+// Venv returns the Python of a virtual environment with the given name. On first use, it runs "pip install" with each list of arguments.
+func Venv(t *testing.T, name string, installs ...[]string) string {
+	t.Helper()
+	dir := filepath.Join(PythonFolder(t), name)
+	python := filepath.Join(dir, "bin", "python")
+	steps := [][]string{{"python3", "-m", "venv", dir}}
+	for _, arguments := range installs {
+		steps = append(steps, append([]string{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"}, arguments...))
+	}
+	Once(t, dir, steps)
+	return python
+}
+
 // Once runs the commands that populate a directory, unless an earlier run has completed them. It skips the test if a
 // command fails, which fails CI.
 func Once(t *testing.T, directory string, steps [][]string) {

@@ -77,17 +77,12 @@ func (u *user) editorKubeconfig() string {
 // installClients installs Airflow and PyIceberg, and returns the directory of their commands.
 func installClients(t *testing.T) string {
 	t.Helper()
-	dir := filepath.Join(testinstall.PythonFolder(t), "spark-lake")
-	install := []string{filepath.Join(dir, "bin", "python"), "-m", "pip", "install", "--quiet", "--no-compile"}
-	testinstall.Once(t, dir, [][]string{
-		{"python3", "-m", "venv", dir},
-		slices.Concat(install, []string{
-			"apache-airflow==3.3.2", "apache-airflow-providers-cncf-kubernetes==12.0.0", "pyiceberg==0.12.0", "pyarrow==27.0.0",
-		}),
+	return filepath.Dir(testinstall.Venv(t, "spark-lake",
+		[]string{
+			"--no-compile", "apache-airflow==3.3.2", "apache-airflow-providers-cncf-kubernetes==12.0.0", "pyiceberg==0.12.0", "pyarrow==27.0.0",
+		},
 		// Only Spark Connect needs the provider's other dependencies.
-		slices.Concat(install, []string{"--no-deps", "apache-airflow-providers-apache-spark==6.3.4"}),
-	})
-	return filepath.Join(dir, "bin")
+		[]string{"--no-compile", "--no-deps", "apache-airflow-providers-apache-spark==6.3.4"}))
 }
 
 // ensureSpark returns a Spark release whose image includes the jars for Iceberg and S3.

@@ -5,7 +5,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +57,7 @@ func TestClientsRunOnSpark(t *testing.T) {
 	t.Run("batch latency compared with spark-submit", func(t *testing.T) { s.comparesWithSubmit(t, dist) })
 	t.Run("a session", s.keepsSessions)
 	t.Run("a session whose driver is deleted", s.losesSession)
-	python := installed(t, "spark-clients", clients)
+	python := testinstall.Venv(t, "spark-clients", clients...)
 	t.Run("the Python library livy", func(t *testing.T) {
 		s.requireOutput(t, python, append([]string{"pylivy_client.py", livy + "/", s.tokens["a"]}, program...),
 			"TEXT 42", "KEPT 43", "SUM 90", "ROWS 10", "ERROR ZeroDivisionError", "STATE success", "RESULT distances")
@@ -72,21 +71,8 @@ func TestClientsRunOnSpark(t *testing.T) {
 		s.requireOutput(t, python, []string{"manual_client.py", "../../../../docs/guides/notebooks.md", s.replicas[0], s.tokens["a"], t.TempDir()}, "CONNECT 1000", "LIVY 1000")
 	})
 	t.Run("Airflow's Livy operator", func(t *testing.T) {
-		s.requireOutput(t, installed(t, "airflow", airflow), append([]string{"airflow_client.py", livy, s.tokens["a"]}, program...), "RESULT distances", "FAILED Batch", "DELETED {'msg': 'deleted'}")
+		s.requireOutput(t, testinstall.Venv(t, "airflow", airflow...), append([]string{"airflow_client.py", livy, s.tokens["a"]}, program...), "RESULT distances", "FAILED Batch", "DELETED {'msg': 'deleted'}")
 	})
-}
-
-// installed installs clients into a separate directory, and returns the path of its Python.
-func installed(t *testing.T, name string, clients [][]string) string {
-	t.Helper()
-	dir := filepath.Join(testinstall.PythonFolder(t), name)
-	python := filepath.Join(dir, "bin", "python")
-	steps := [][]string{{"python3", "-m", "venv", dir}}
-	for _, packages := range clients {
-		steps = append(steps, append([]string{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"}, packages...))
-	}
-	testinstall.Once(t, dir, steps)
-	return python
 }
 
 // requireOutput runs a script from testdata and checks that its output contains all of the given strings.
