@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -185,12 +186,15 @@ func Examine(ctx context.Context, c *Cluster, names ...string) *Report {
 			found = append(found, notChecked(err))
 		}
 		for _, f := range found {
-			f.Check = check.name
+			f.Check, f.Problem = check.name, doubleStop.ReplaceAllString(f.Problem, "$1")
 			r.Findings = append(r.Findings, f)
 		}
 	}
 	return r
 }
+
+// doubleStop matches the end of a sentence that quotes another sentence.
+var doubleStop = regexp.MustCompile(`([^.][.?])\.$`)
 
 // notChecked returns the finding for a check that failed with an error.
 func notChecked(err error) Finding {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -100,7 +99,7 @@ func checkGateway(name types.NamespacedName, g *gatewayv1.Gateway, isDefault boo
 			why = logtail.Printable(cmp.Or(c.Message, c.Reason))
 		}
 		return []Finding{{
-			Level: Fault, Problem: fmt.Sprintf("Gateway %s is not programmed: %s.", name, strings.TrimRight(why, ".")),
+			Level: Fault, Problem: fmt.Sprintf("Gateway %s is not programmed: %s.", name, why),
 			Fix: fmt.Sprintf("Check that the controller of GatewayClass %s runs, and: kubectl -n %s describe gateway %s",
 				g.Spec.GatewayClassName, g.Namespace, g.Name),
 		}}

@@ -111,7 +111,7 @@ func (t *tenancy) invalidQueues() []Finding {
 					Fix: "kubectl edit queue " + name,
 				})
 			case condition["message"] != nil && condition["message"] != "":
-				problem := strings.Replace(fmt.Sprintf("In queue %s, %s.", name, condition["message"]), "?.", "?", 1)
+				problem := fmt.Sprintf("In queue %s, %s.", name, condition["message"])
 				found = append(found, Finding{Level: Warning, Problem: problem, Fix: "kubectl edit queue " + name})
 			}
 		}
