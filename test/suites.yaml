@@ -108,6 +108,7 @@ suites:
         - TestABoundNamespaceIsLimitedByItsQueue
         - TestANonPreemptibleGangDoesNotGiveWay
         - TestASingleServiceIsChargedToItsQueue
+        - TestEachJobOfALongBacklogHasALikelyStart
         - TestKueuePodGroupsAreGangsWithinQuota
         - TestLimitsPerUserAndABudget
         - TestReclaimEvictsOnceDespiteSchedulerRestarts

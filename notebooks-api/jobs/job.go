@@ -61,6 +61,8 @@ type Job struct {
 	Waits   []JobWait   `json:"waits,omitempty" doc:"The reasons for which the job's pods waited during the last day, oldest first. Omitted in lists."`
 	Changes []JobChange `json:"changes,omitempty" doc:"The changes that users made to the job through this API. Omitted in lists."`
 
+	LikelyStart *explainv1.Likely `json:"likelyStart,omitempty" doc:"The likely start of a queued job. Set only in lists with starts=true, if the scheduler has an estimate and responds in time."`
+
 	Forecast *Forecast `json:"forecast,omitempty" doc:"The scheduler's start forecast at the time of the submission or dry run."`
 	Replaced string    `json:"replaced,omitempty" doc:"The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission."`
 	Template []string  `json:"fromTemplate,omitempty" doc:"The fields that were taken from the template. Set only in the response to a submission."`

@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -193,7 +195,24 @@ func (a *API) listJobs(ctx context.Context, r *ListRequest) (*List, error) {
 			return nil, err
 		}
 	}
+	if r.Starts {
+		a.addStarts(ctx, r.Namespace, list.Body.Items, jobs)
+	}
 	return list, a.addLastRuns(ctx, list.Body.Items)
+}
+
+// addStarts adds the likely starts to the views of the queued jobs. The scheduler checks the caller's permissions.
+func (a *API) addStarts(ctx context.Context, namespace string, views []Job, jobs []listed) {
+	starts := sync.OnceValue(func() schedulerclient.Starts { return a.scheduler.Starts(ctx, namespace) })
+	for i, j := range jobs {
+		if view := &views[i]; j.record != nil && view.State == Queued && a.scheduler != nil {
+			var pods []string
+			for _, pod := range a.index.status(j.record).Pods {
+				pods = append(pods, pod.Name)
+			}
+			view.LikelyStart = starts().Of(view.Namespace, view.Kind+"/"+view.Name, pods)
+		}
+	}
 }
 
 // scope is a job kind in a namespace, the unit in which access to jobs is checked.

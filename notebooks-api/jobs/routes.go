@@ -203,6 +203,7 @@ type ListRequest struct {
 	Sort   string `query:"sort" enum:"created,-created,name,-name,user,-user,state,-state,cpu,-cpu,gpu,-gpu,started,-started,duration,-duration" doc:"The field to sort by, with a leading - for descending order. Defaults to -created. The order of states is: jobs that need action, queued, running, suspended, scheduled, finished."`
 	Limit  int    `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"The maximum number of jobs on a page."`
 	Cursor string `query:"cursor" maxLength:"512" doc:"The value of next from the previous page."`
+	Starts bool   `query:"starts" doc:"Also ask the scheduler for the likely start of each queued job."`
 }
 
 // List is a page of jobs.

@@ -14,11 +14,14 @@ type Selection struct {
 	Queue, Namespace string
 	// Code is the verdict code.
 	Code gang.Code
+	// Includes is a further condition.
+	Includes func(gang.ID) bool
 }
 
 func selects(s Selection, g *group) bool {
 	_, namespace, _ := g.decl.ID.Split()
 	return (s.Namespace == "" || namespace == s.Namespace) &&
+		(s.Includes == nil || s.Includes(g.decl.ID)) &&
 		(s.Queue == "" || g.queueName() == s.Queue) &&
 		(s.Code == "" || g.verdictCode() == s.Code)
 }

@@ -129,11 +129,16 @@ func writeProblem(w http.ResponseWriter, p *v1.Problem) {
 
 // Gangs lists the gangs that the caller may see, and counts the others.
 func (a *API) Gangs(r *http.Request) (*v1.GangList, error) {
-	q, err := readQuery(r, "queue", "namespace", "verdict", "limit", "continue")
+	q, err := readQuery(r, "queue", "namespace", "verdict", "estimated", "limit", "continue")
 	if err != nil {
 		return nil, err
 	}
 	selected := core.Selection{Queue: q.Get("queue"), Namespace: q.Get("namespace"), Code: gang.Code(q.Get("verdict"))}
+	if text := q.Get("estimated"); text == "true" {
+		selected.Includes = a.Estimates.Current(r.Context()).has
+	} else if text != "" {
+		return nil, invalid("estimated=%.20s is not supported; use estimated=true, or omit the parameter", text)
+	}
 	var census core.Census
 	if err := a.Query(r.Context(), func(m *core.Machine) { census = m.Census(selected) }); err != nil {
 		return nil, err

@@ -51,6 +51,9 @@ type Starts struct {
 	version [3]uint64
 }
 
+// has reports whether a gang has an estimate.
+func (s *Starts) has(id gang.ID) bool { return s != nil && !s.of[id].At.IsZero() }
+
 // Run renews the estimates periodically until the context ends.
 func (e *Estimates) Run(ctx context.Context) {
 	ticker := time.NewTicker(scoringInterval)

@@ -52,6 +52,9 @@ func TestListsHaveLikelyStartsOrNameWhatIsMissing(t *testing.T) {
 		}
 		last = l.At
 	}
+	if list, err := a.Gangs(httptest.NewRequest(http.MethodGet, "/v1/gangs?estimated=true", nil)); err != nil || len(list.Items) != 11 {
+		t.Errorf("got %+v and %v, want the 11 waiting gangs", list, err)
+	}
 }
 
 func TestReadersShareASimulationUntilTheClusterChanges(t *testing.T) {

@@ -38,7 +38,7 @@ func policiesTable(queues []branch, u unit) *output.Table {
 				shown = unitOf(resource.GPU)
 			}
 			past := strings.Replace(shown.format(q.PastUsage), "-", "0", 1)
-			parts = append(parts, fmt.Sprintf("past usage %s %s (half-life %s)", past, shown.heading, q.UsageHalfLife))
+			parts = append(parts, fmt.Sprintf("has used %s %s on average (half-life %s)", past, shown.heading, q.UsageHalfLife))
 		}
 		if idle := q.IdleGPUs; idle != nil {
 			action := map[bool]string{false: "released", true: "reported"}[idle.OnlyReports]

@@ -11,6 +11,7 @@ import (
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/schedulerclient"
 )
 
 func TestAJobShowsTheLikelyStartOfItsOwnGang(t *testing.T) {
@@ -23,7 +24,11 @@ func TestAJobShowsTheLikelyStartOfItsOwnGang(t *testing.T) {
 	}
 	gangs := []explainv1.Gang{gang("b", "pi-driver", time.Hour), gang("a", "e-driver", 2*time.Hour), gang("a", "pi-driver", 3*time.Hour)}
 	j := jobFrom(jobview.Spark, &sparkv1beta2.SparkApplication{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "pi"}})
-	row := jobRow(&j, new(j.Status(jobview.Observed{})), indexStarts(gangs).of(&j, nil))
+	starts := schedulerclient.Starts{}
+	for i := range gangs {
+		starts.Add(&gangs[i])
+	}
+	row := jobRow(&j, new(j.Status(jobview.Observed{})), startOf(starts, &j, nil))
 	if want := "; likely start " + output.LikelyStart(gangs[2].Start.Likely); !strings.HasSuffix(row.Cells[5], want) || row.Cells[5] == want {
 		t.Errorf("got %q, want a reason and %q", row.Cells[5], want)
 	}

@@ -16,6 +16,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/schedulerclient"
 )
 
 // listHeaderLines is the number of lines above the first job on a terminal.
@@ -39,14 +40,14 @@ func jobTable(ctx context.Context, c *apiclient.Cluster, withStarts bool) (*outp
 		}
 		statuses[i] = jobs[i].Status(around.Observed(&jobs[i], own[i]))
 	}
-	starts := sync.OnceValue(func() likelyStarts { return readStarts(ctx, c) })
+	starts := sync.OnceValue(func() schedulerclient.Starts { return readStarts(ctx, c) })
 	l := &output.Table{
 		Summary: jobSummary(c, statuses), Headings: []string{"JOB", "QUEUE", "STATE", "PODS", output.AgeHeading, "PROGRESS OR REASON"},
 	}
 	for i := range jobs {
 		var start *explainv1.Likely
 		if withStarts && statuses[i].State == jobview.Queued {
-			start = starts().of(&jobs[i], own[i])
+			start = startOf(starts(), &jobs[i], own[i])
 		}
 		l.Rows = append(l.Rows, jobRow(&jobs[i], &statuses[i], start))
 	}

@@ -77,26 +77,6 @@ func (c *Client) gang(ctx context.Context, namespace, kind, name string, alterna
 	return &g.Status, c.send(ctx, request, &g)
 }
 
-// Gangs returns the gangs of a namespace, or of all namespaces. After an error, it returns the pages that it has read.
-func (c *Client) Gangs(ctx context.Context, namespace string) (all []explainv1.Gang, err error) {
-	for next := ""; ; {
-		request := c.rest.Get().NamespaceIfScoped(namespace, namespace != "").Resource("gangs").Param("limit", "500")
-		if next != "" {
-			request.Param("continue", next)
-		}
-		var list v1alpha1.GangList
-		if err := c.send(ctx, request, &list); err != nil {
-			return all, err
-		}
-		for i := range list.Items {
-			all = append(all, list.Items[i].Status)
-		}
-		if next = list.Continue; next == "" {
-			return all, nil
-		}
-	}
-}
-
 // GPUsOf describes the GPUs of the gang that a pod belongs to. It returns nil if the pod belongs to no gang.
 func (c *Client) GPUsOf(ctx context.Context, namespace, pod string, alsoIdle []string) (*explainv1.HeldGPUs, error) {
 	var g v1alpha1.Gang

@@ -9,7 +9,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/test/testcluster"
@@ -33,11 +32,12 @@ func TestEachJobOfALongBacklogHasALikelyStart(t *testing.T) {
 	var hours []int
 	want := []int{10, 20, 30, 40, 50, 60, 70, 80, 90, 100, 110, 120}
 	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
-		gangs, _ := scheduler.Gangs(ctx, "default") // The aggregated API can lag behind the cluster's start.
-		gangs = slices.DeleteFunc(gangs, func(g explainv1.Gang) bool { return g.Start == nil || g.Start.Likely == nil })
+		starts := scheduler.Starts(ctx, "default") // The aggregated API can lag behind the cluster's start.
 		hours = nil
-		for _, g := range gangs {
-			hours = append(hours, int(time.Until(g.Start.Likely.At).Round(time.Hour).Hours()))
+		for i := range backlog {
+			if start := starts.Of("default", fmt.Sprintf("waits-%02d", i), nil); start != nil {
+				hours = append(hours, int(time.Until(start.At).Round(time.Hour).Hours()))
+			}
 		}
 		slices.Sort(hours)
 		return slices.Equal(hours, want), nil

@@ -61,6 +61,31 @@ test.afterEach(async ({ page }) => {
   await expect.poll(async () => (await read<{ items: { used?: object }[] }>(page, '/v1/queues')).items.filter(({ used }) => used)).toEqual([])
 })
 
+// This test comes first, because the scheduler learns runtimes from the jobs that the other tests delete.
+test('a job gets a start time although one running job declares no runtime', async ({ page }) => {
+  await run(page, 'open-ended')
+  await run(page, 'short', { runtime: '2h' })
+  await run(page, 'confidential', { runtime: '3h', role: 'other' })
+  const id = await submit(page, 'pretrain', { pods: 3, runtime: '1h' })
+  await signIn(page, `/console/jobs/${id}`)
+  await expect(page.locator('.when')).toContainText(/\d\d:\d\dlikely start, in (3 h 0\d|2 h 5\d).*80.% chance from/)
+  await expect(page.getByRole('heading', { name: '1 of 3 pods has capacity now' })).toBeVisible()
+  await expect(page.getByRole('list', { name: 'Pods' }).getByRole('listitem')).toHaveText([
+    /^pod \w+ sim-\d+has capacity$/, /^pod \w+ sim-\d+until short ends, .*\d\d:\d\d$/, /^pod \w+ sim-\d+until another tenant’s job ends, .*\d\d:\d\d$/,
+  ])
+  await expectAccessible(page)
+  await expectFits(page)
+
+  await page.goto('/console/jobs')
+  await expect(page.getByRole('row', { name: /pretrain/ }).getByTitle(/^likely start, in (3 h 0\d|2 h 5\d)/)).toHaveText(/^about .*\d\d:\d\d$/)
+  await expectFits(page)
+
+  await page.goto('/console/what-if?workers=2&gpus=4&cpus=1&memory=1&queue=foreign')
+  await expect(page.locator('.when')).toContainText(/\d\d:\d\dlikely start, in (4 h 0\d|3 h 5\d).*80.% chance from/)
+  await expect(page.getByLabel('Queue').getByRole('option')).toHaveText(['queue default', 'queue speech', 'queue vision'])
+  await expectAccessible(page)
+})
+
 test('a user sees who uses the quota, and asks for the quota that is left', async ({ page }) => {
   await useQuota(page)
   const id = await submit(page, 'distill', { pods: 4, gpus: 2, queue: 'vision' })
@@ -89,26 +114,6 @@ test('a proposal for a training job changes only its workers', async ({ page }) 
   await signIn(page, `/console/jobs/${id}`)
   await resubmit(page, id, /there were 2 workers instead of 4/)
   await expect(page.getByText('3 pods', { exact: true }).first()).toBeVisible()
-})
-
-test('a job gets a start time although one running job declares no runtime', async ({ page }) => {
-  await run(page, 'open-ended')
-  await run(page, 'short', { runtime: '2h' })
-  await run(page, 'confidential', { runtime: '3h', role: 'other' })
-  const id = await submit(page, 'pretrain', { pods: 3, runtime: '1h' })
-  await signIn(page, `/console/jobs/${id}`)
-  await expect(page.locator('.when')).toContainText(/\d\d:\d\dlikely start, .*80.% chance from/)
-  await expect(page.getByRole('heading', { name: '1 of 3 pods has capacity now' })).toBeVisible()
-  await expect(page.getByRole('list', { name: 'Pods' }).getByRole('listitem')).toHaveText([
-    /^pod \w+ sim-\d+has capacity$/, /^pod \w+ sim-\d+until short ends, .*\d\d:\d\d$/, /^pod \w+ sim-\d+until another tenant’s job ends, .*\d\d:\d\d$/,
-  ])
-  await expectAccessible(page)
-  await expectFits(page)
-
-  await page.goto('/console/what-if?workers=2&gpus=4&cpus=1&memory=1&queue=foreign')
-  await expect(page.locator('.when')).toContainText(/\d\d:\d\dlikely start, .*80.% chance from/)
-  await expect(page.getByLabel('Queue').getByRole('option')).toHaveText(['queue default', 'queue speech', 'queue vision'])
-  await expectAccessible(page)
 })
 
 test('a user sees starts, nodes and usage by flavor', async ({ page }) => {

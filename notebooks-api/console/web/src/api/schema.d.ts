@@ -2720,6 +2720,8 @@ export interface components {
             kind: string;
             /** @description The newest run of a schedule that has not been deleted. Set only in lists. */
             lastRun?: components["schemas"]["LastRun"];
+            /** @description The likely start of a queued job. Set only in lists with starts=true, if the scheduler has an estimate and responds in time. */
+            likelyStart?: components["schemas"]["LikelyStart"];
             /** @description A human-readable explanation of the job's state. */
             message?: string;
             name: string;
@@ -8335,6 +8337,8 @@ export interface operations {
                 limit?: number;
                 /** @description The value of next from the previous page. */
                 cursor?: string;
+                /** @description Also ask the scheduler for the likely start of each queued job. */
+                starts?: boolean;
             };
             header?: never;
             path?: never;

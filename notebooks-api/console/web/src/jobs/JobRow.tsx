@@ -5,6 +5,7 @@ import { Cell, type Mark } from '../ui/Cell'
 import { amount, gpuMemory, lentCPU } from '../format/amounts'
 import { firstSentence, kindName } from '../format/text'
 import { formatDuration, formatMessage, formatTime, shortUserName } from '../format/time'
+import { describeStart, shortTime, startTimeOf } from '../whatif/forecast'
 import { isStuck } from './groups'
 import type { Selection } from './selection'
 
@@ -39,13 +40,21 @@ export function JobRow({ job, now, current, selection, index, measure }: Props) 
       <td className="n x">{requestedGPUs(job)}</td>
       <td className="wide" {...(typeof status === 'string' && { title: status })}>{status}</td>
       <td className="n x y q">{job.created && formatTime(new Date(job.created), now)}</td>
-      <td className="n x q">{job.started && job.state !== 'Queued' && formatTime(new Date(job.started), now)}</td>
+      <StartCell job={job} now={now} />
       <td className="n x q">{durationText(job, now)}</td>
       <td className="pick">
         {selection.accepts(job) && <input type="checkbox" aria-label={`Select ${job.name}`} checked={selection.has(job)} onChange={(event) => selection.set([job], event.target.checked)} />}
       </td>
     </tr>
   )
+}
+
+// StartCell shows when a job has started, or is likely to start.
+function StartCell({ job, now }: Pick<Props, 'job' | 'now'>) {
+  const likely = job.likelyStart && startTimeOf({ likely: job.likelyStart })
+  if (!likely) return <td className="n x q">{job.started && job.state !== 'Queued' && formatTime(new Date(job.started), now)}</td>
+  const { caption, detail } = describeStart(likely, now)
+  return <td className="n x" title={`${caption}; ${detail}`}>{shortTime(likely, now)}</td>
 }
 
 function requestedCPUs(job: Job): string {

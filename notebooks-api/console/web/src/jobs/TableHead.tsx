@@ -19,7 +19,7 @@ const columns: Column[] = [
   { name: 'GPUs', className: 'n x', sort: '-gpu' },
   { name: 'Status', className: '', sort: defaultSort },
   { name: 'Submitted', className: 'n x y', sort: '-created' },
-  { name: 'Started', className: 'n x', sort: '-started' },
+  { name: 'Start', className: 'n x', sort: '-started' },
   { name: 'Duration', className: 'n x', sort: '-duration' },
 ]
 

@@ -61,7 +61,7 @@ export const jobPages = (query: JobQuery) =>
     initialPageParam: '',
     queryFn: async ({ signal, pageParam: cursor }) => ({
       query,
-      ...(await withDeleted((gone) => fetchJobs({ ...query, ...gone, limit: pageSize, ...(cursor && { cursor }) }, signal))),
+      ...(await withDeleted((gone) => fetchJobs({ ...query, ...gone, starts: true, limit: pageSize, ...(cursor && { cursor }) }, signal))),
     }),
     getNextPageParam: ({ next }) => next,
     placeholderData: keepPreviousData,

@@ -1,0 +1,66 @@
+package schedulerclient
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/visibility/v1alpha1"
+)
+
+// startsTimeout limits how long a list of jobs waits for the scheduler.
+const startsTimeout = 3 * time.Second
+
+// Starts holds the likely starts of waiting gangs, under each name that can refer to them.
+type Starts map[gangName]*explainv1.Likely
+
+type gangName struct{ namespace, kind, name string }
+
+// Starts returns the starts in a namespace, or in all that the caller may see, as far as the scheduler reports them in time. It ignores
+// errors, because a list of jobs is useful without starts.
+func (c *Client) Starts(ctx context.Context, namespace string) Starts {
+	ctx, cancel := context.WithTimeout(ctx, startsTimeout)
+	defer cancel()
+	starts, once := Starts{}, Client{rest: c.rest}
+	for next, more := "", true; more; more = next != "" {
+		request := c.rest.Get().NamespaceIfScoped(namespace, namespace != "").Resource("gangs")
+		var list v1alpha1.GangList
+		_ = once.send(ctx, request.Param("estimated", "true").Param("limit", "500").Param("continue", next), &list)
+		for i := range list.Items {
+			starts.Add(&list.Items[i].Status)
+		}
+		next = list.Continue
+	}
+	return starts
+}
+
+// Add adds the likely start of a gang, if it has one.
+func (s Starts) Add(g *explainv1.Gang) {
+	if g.Start == nil || g.Start.Likely == nil {
+		return
+	}
+	for _, name := range []gangName{
+		{g.Namespace, g.Kind, g.Name}, {g.Namespace, strings.ToLower(g.Owner.Kind), g.Owner.Name}, {g.Namespace, "", g.Owner.Name},
+	} {
+		s[name] = sooner(s[name], g.Start.Likely)
+	}
+}
+
+// Of returns the first likely start among the gangs of a job, or nil. The job is given as KIND/NAME, with the names of its pods.
+func (s Starts) Of(namespace, job string, pods []string) (first *explainv1.Likely) {
+	for _, c := range Candidates(job) {
+		first = sooner(first, s[gangName{namespace, strings.ToLower(c.Kind), c.Name}])
+	}
+	for _, pod := range pods {
+		first = sooner(first, s[gangName{namespace, "pod", pod}])
+	}
+	return first
+}
+
+func sooner(a, b *explainv1.Likely) *explainv1.Likely {
+	if a == nil || b != nil && b.At.Before(a.At) {
+		return b
+	}
+	return a
+}

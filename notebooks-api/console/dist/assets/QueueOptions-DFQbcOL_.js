@@ -1,1 +1,0 @@
-import{wt as e,y as t}from"./index-B28SuE18.js";var n=e();function r({namespace:e,emptyLabel:r}){let{queues:i,defaultQueue:a,loaded:o}=t(e),s=!o||i.includes(a);return n.jsxs(n.Fragment,{children:[n.jsx(`option`,{value:``,disabled:!s,children:s?r??`Namespace default${a&&` (${a})`}`:`Choose a queue`}),i.map(e=>n.jsx(`option`,{children:e},e))]})}export{r as t};
