@@ -99,6 +99,15 @@ func capVerdict(r *queue.Refusal, queueName string) gang.Verdict {
 	return gang.Verdict{Code: quotaCode(r), Queue: queueName, Words: r.Words()}
 }
 
+// describeSecondCap names the limit per user that a gang exceeds in addition to a limit on running gangs.
+func (g *group) describeSecondCap() []string {
+	r := g.queues.CheckCaps(g.queueEntry(), queue.Demand{All: g.queues.Request(g.decl.ID), User: g.user()}, time.Time{})
+	if r == nil || g.overCap().Part != queue.Running {
+		return nil
+	}
+	return append([]string{"It is also " + r.Words().Summary + "."}, r.Words().Evidence...)
+}
+
 // skipsForCap reports whether a cap keeps a gang from starting. If the cap applies to all gangs of the queue, it ends the queue's turn.
 func (p *pass) skipsForCap(g *group) bool {
 	m, r := p.m, g.overCap()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -18,6 +19,19 @@ func (m *Machine) describeVictims(g *group, units []preemption.Unit) string {
 		return "the pods that are already terminating or have a notice"
 	}
 	return gang.SayVictims(m.victimsOf(g, units))
+}
+
+// describePreemption explains that a gang waits for its victims, and why it has any on nodes that it will not use.
+func describePreemption(m *Machine, g *group, pre *preemption.Preemption, units []preemption.Unit) gang.Words {
+	words := gang.WaitingForVictims(m.victimsOf(g, units), pre.Kind == preemption.Consolidate)
+	isElsewhere := func(u preemption.Unit) bool {
+		return u.Whole && !slices.ContainsFunc(m.book.Holding(u.Gang).Slots, func(s *ledger.Slot) bool { return pre.IsOn(s.Node) })
+	}
+	if pre.Kind != preemption.Consolidate && slices.ContainsFunc(units, isElsewhere) {
+		words.Evidence = append(words.Evidence,
+			"Pods on other nodes are evicted because the job needs their quota, or because an unused guarantee must stay free.")
+	}
+	return words
 }
 
 // describeNoticePeriod returns a clause with the longest notice period of the victims, or "".

@@ -182,6 +182,8 @@ func TestLimitsAreExplained(t *testing.T) {
 		}
 	}
 	c.wantMessage(submit("eve", 1), "runs at most 2 jobs at once")
+	c.wantMessage(second, "runs at most 2 jobs at once")
+	c.wantMessage(second, "It is also waiting for a limit: each user of queue team may have at most 4 GPUs")
 	c.want(1, 0, 0, 0, 1, 0)
 	c.run(time.Hour)
 	c.wantMessage(second, "running")
@@ -370,4 +372,18 @@ func TestDeletingAUsersFirstJobReleasesTheirJobsInOtherQueues(t *testing.T) {
 	c.wantMessage(later, "An earlier job of the user waits")
 	c.finish(big)
 	c.wantMessage(later, "running")
+}
+
+func TestARunningJobReportsThatItsQueueBorrows(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(1, 32, 8)
+	c.queues(queue.Spec{Name: "day", Deserved: gpusOf(4)}, queue.Spec{Name: "night", Deserved: gpusOf(4)})
+	first := c.submit(onePod("first", "night", 4, 0))
+	c.run(time.Minute)
+	if r, _ := c.Machine.Record(first.id()); len(r.Verdict.Describe().Evidence) > 0 {
+		t.Errorf("within the share, got %s", r.Verdict)
+	}
+	c.submit(onePod("second", "night", 2, 0))
+	c.run(time.Minute)
+	c.wantMessage(first, "Queue night uses 6 GPUs and has a static share of 4 GPUs, so this job can be evicted")
 }

@@ -7,7 +7,6 @@ import (
 
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
-	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
@@ -29,7 +28,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		g.futile.evictedFor = n.members[0].ID
 	}
 	pre.Until = m.now.Add(m.opts.limitsOf(pre.Kind).Timeout)
-	pre.Words = gang.WaitingForVictims(m.victimsOf(g, pre.Victims), pre.Kind == preemption.Consolidate)
+	pre.Words = describePreemption(m, g, pre, pre.Victims)
 	for _, u := range pre.Victims {
 		m.groups[u.Gang].freeSlots(u.Slots...)
 	}

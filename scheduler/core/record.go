@@ -69,7 +69,9 @@ func (m *Machine) Record(id gang.ID) (Record, bool) {
 func (m *Machine) record(g *group) Record {
 	r := m.brief(g)
 	r.Extra, r.WaitsForLent = m.extraOf(g, true), g.need().sum().HasLent()
-	r.Verdict = m.withRuledOutNodes(g, r.Verdict)
+	if r.Verdict = m.withRuledOutNodes(g, r.Verdict); r.Verdict.Code == gang.Running && !r.NonPreemptible {
+		r.Verdict = r.Verdict.Add(m.queues.DescribeExcess(r.Queue, m.book.Charge(r.Gang))...)
+	}
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		slot := SlotRecord{Role: s.Role, Node: s.Node, Elastic: s.Elastic, Request: s.Shape.Request}
 		if n := m.book.Node(s.Node); n != nil {

@@ -72,7 +72,7 @@ func (m *Machine) spareVictims(g *group, noticed []gang.PodID, due bool) {
 	for _, node := range ordered.Keys(pre.Takes) {
 		m.keepForPreemptions(node, nil, m.holds.Preemptions())
 	}
-	pre.Words, m.reviewed[pre.For] = gang.WaitingForVictims(m.victimsOf(g, d.Units), false), true
+	pre.Words, m.reviewed[pre.For] = describePreemption(m, g, pre, d.Units), true
 }
 
 // pinIfChecked pins a gang to the nodes of a smaller plan, if that plan has passed kube-scheduler's filters. Otherwise it requests

@@ -277,7 +277,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	case code == gang.BackedOff:
 		return gang.Verdict{Code: code, Queue: g.queueName(), Words: g.explainBackoff()}
 	case (code == gang.AtLimit || code == gang.NeverInQueue) && g.overCap() != nil:
-		return capVerdict(g.overCap(), g.queueName())
+		return capVerdict(g.overCap(), g.queueName()).Add(g.describeSecondCap()...)
 	case g.isUnplaceable() && (code == gang.NoRoom || code == gang.OverQuota || code == gang.Vetoed): // capacity and quota are irrelevant
 		v := g.unplaceable
 		v.Code, v.Queue = code, g.queueName()

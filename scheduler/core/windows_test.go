@@ -498,3 +498,17 @@ func TestAJobWhosePodsAreTerminatingEndsBeforeAWindow(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+func TestAJobWithAnEmptyReservedNodeExplainsItsVictims(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.queues(queue.Spec{Name: "keeps", Backfill: true, Guarantee: resource.Vector{}.With(gpu, 4)},
+		queue.Spec{Name: "course", Backfill: true, Deserved: gpusOf(8)})
+	for i := range 2 {
+		c.submit(onePod(fmt.Sprint("borrower", i), "saves", 4, 0, "n1"))
+	}
+	c.run(time.Minute)
+	c.addWindow(0, 24*time.Hour, []string{"course"}, "n0")
+	owner := c.submit(onePod("owner", "course", 8, 0))
+	c.run(time.Minute)
+	c.wantMessage(owner, "because an unused guarantee must stay free")
+}

@@ -155,3 +155,19 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 	}
 	return sentences
 }
+
+// DescribeExcess explains that other queues can reclaim a gang's charge, if the gang's queue exceeds its static share of any of it.
+func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences []string) {
+	t.update()
+	n := t.nodes[queue]
+	if n == nil || n.NotReclaimable {
+		return nil
+	}
+	n.forShares(charge).Each(func(name string, _ int64) {
+		if used, share := n.used.All.Get(name), n.entitled.Get(name); used > share && (sentences == nil || resource.IsGPU(name)) {
+			sentences = []string{fmt.Sprintf("Queue %s uses %s and has a static share of %s, so this job can be evicted if other queues need theirs.",
+				queue, resource.Describe(name, used), resource.Describe(name, share))}
+		}
+	})
+	return sentences
+}
