@@ -62,20 +62,19 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	addGroup(root, "Run jobs",
 		submit.NewCommand(c), submit.NewRunCommand(c), submit.NewRetryCommand(c), submit.NewWaitCommand(c),
 		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c))
-	addGroup(root, "Inspect workloads",
-		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c), explain.NewCommand(c), explain.NewStatusCommand(c))
-	addGroup(root, "Work with running workloads", session.NewExecCommand(c), session.NewCopyCommand(c), session.NewForwardCommand(c))
+	addGroup(root, "Inspect and access workloads",
+		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c), explain.NewCommand(c), explain.NewStatusCommand(c),
+		session.NewExecCommand(c), session.NewCopyCommand(c), session.NewForwardCommand(c))
 	addGroup(root, "Manage servers, images and alerts",
 		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c),
 		images.NewCommand(c), images.NewRegistryCommand(c), alerts.NewCommand(c))
 	addGroup(root, "Inspect capacity",
 		cluster.NewQueuesCommand(c), cluster.NewTopCommand(c), cluster.NewUsageCommand(c), cluster.NewNodesCommand(c),
 		cluster.NewFlavorsCommand(c), explain.NewWhatIfCommand(c))
-	addGroup(root, "Plan maintenance and reservations", windows.NewDrainCommand(c), windows.NewCommand(c))
 	addGroup(root, "Connect and troubleshoot",
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c))
-	addGroup(root, "Back up and restore", backup.NewCommand(c), backup.NewRestoreCommand(c))
+	addGroup(root, "Administer the cluster", windows.NewDrainCommand(c), windows.NewCommand(c), backup.NewCommand(c), backup.NewRestoreCommand(c))
 	inheritExamples(root)
 	moveGlobalFlags(root)
 	completer{c}.addCompletions(root)
