@@ -13,7 +13,7 @@ type History struct {
 	took []time.Duration
 	runs map[Class]*runs
 	// used holds, for each namespace, the ratios of the actual to the declared runtime of the latest gangs that declared one.
-	used map[string][]float64
+	used map[string][]float32
 	// last is the sequence number of the latest run.
 	last uint64
 }
@@ -61,14 +61,16 @@ func (h *History) Add(took time.Duration, of ...Class) {
 
 // AddDeclared records how long a gang ran compared with its declared runtime, unless that is zero.
 func (h *History) AddDeclared(id gang.ID, took, declared time.Duration) {
-	if declared <= 0 {
-		return
+	if _, namespace, _ := id.Split(); declared > 0 {
+		h.setUsed(namespace, append(h.used[namespace], float32(took)/float32(declared)))
 	}
+}
+
+func (h *History) setUsed(namespace string, used []float32) {
 	if h.used == nil || len(h.used) > maxNamespaces {
-		h.used = map[string][]float64{}
+		h.used = map[string][]float32{}
 	}
-	_, namespace, _ := id.Split()
-	h.used[namespace] = newest(append(h.used[namespace], float64(took)/float64(declared)), maxTook)
+	h.used[namespace] = newest(used, maxTook)
 }
 
 // Excerpt returns a History that predicts the same for the given runs, and that later changes do not affect.

@@ -114,10 +114,12 @@ func TestTheOldestAreForgotten(t *testing.T) {
 }
 
 func TestOnlyItsOwnNamespaceShortensADeclaredRuntime(t *testing.T) {
-	var h booking.History
+	var beforeRestart, h booking.History
+	beforeRestart.Add(10 * time.Second)
 	for range 100 {
-		h.AddDeclared("podgroup/crashes/old", 10*time.Second, 10*time.Hour)
+		beforeRestart.AddDeclared("podgroup/crashes/old", 10*time.Second, 10*time.Hour)
 	}
+	h.Relearn(beforeRestart.Learned(10))
 	now := gangtest.Epoch0
 	for id, want := range map[gang.ID]time.Duration{"podgroup/crashes/new": time.Second, "podgroup/steady/new": time.Hour} {
 		run := booking.Run{Gang: id, Launched: now, Runtime: time.Hour, Declared: time.Hour}

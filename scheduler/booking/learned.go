@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"muster.sh/muster/scheduler/ordered"
 )
 
 // Runs is the persistent form of the latest runtimes of one class. The empty class stands for all gangs.
@@ -12,13 +14,16 @@ type Runs struct {
 	Class
 	// Seconds lists the runtimes in seconds, rounded up, oldest first.
 	Seconds []int64 `json:"seconds"`
+	// Used, which is set instead of Seconds for a class that is only a namespace, lists the parts of their declared runtimes that
+	// the gangs used, oldest first.
+	Used []float32 `json:"used,omitempty"`
 }
 
 // Count returns a number that increases with each recorded run.
 func (h *History) Count() uint64 { return h.last }
 
 // Learned returns the runs of the most recently used classes, up to the given number and oldest first, followed by the
-// runs of all gangs.
+// runs of all gangs. The used parts of declared runtimes come before them.
 func (h *History) Learned(most int) []Runs {
 	if len(h.took) == 0 {
 		return nil
@@ -33,9 +38,12 @@ func (h *History) Learned(most int) []Runs {
 	}
 	slices.SortFunc(all, func(a, b known) int { return cmp.Or(cmp.Compare(a.at, b.at), a.compare(&b.Class)) })
 	all = all[max(len(all)-most, 0):]
-	out := make([]Runs, 0, len(all)+1)
+	out := make([]Runs, 0, len(h.used)+len(all)+1)
+	for _, namespace := range ordered.Keys(h.used) {
+		out = append(out, Runs{Class: Class{Namespace: namespace}, Used: slices.Clip(h.used[namespace])})
+	}
 	for _, k := range all {
-		out = append(out, Runs{k.Class, inSeconds(k.took)})
+		out = append(out, Runs{Class: k.Class, Seconds: inSeconds(k.took)})
 	}
 	return append(out, Runs{Seconds: inSeconds(h.took)})
 }
@@ -45,6 +53,10 @@ func (h *History) Learned(most int) []Runs {
 func (h *History) Relearn(all []Runs) {
 	for i := range all {
 		h.last++
+		if namespace := all[i].Namespace; len(all[i].Used) > 0 {
+			h.setUsed(namespace, slices.Concat(all[i].Used, h.used[namespace]))
+			continue
+		}
 		took := inTime(all[i].Seconds)
 		if all[i].Class == (Class{}) {
 			h.took = newest(append(took, h.took...), maxTook)

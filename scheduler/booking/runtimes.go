@@ -68,7 +68,7 @@ func (d *Runtimes) draw(r *Run, ran time.Duration, dice *dice) time.Duration {
 		scaled := slices.Repeat([]time.Duration{r.Declared}, MinBasis) // A few short runs prove little.
 		_, namespace, _ := r.Gang.Split()
 		for _, used := range h.used[namespace] {
-			scaled = append(scaled, time.Duration(min(used*float64(r.Declared), float64(longestRun))))
+			scaled = append(scaled, time.Duration(min(float64(used)*float64(r.Declared), float64(longestRun))))
 		}
 		if took, found := dice.pickLonger(scaled, ran, 0); found {
 			return took

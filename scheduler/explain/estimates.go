@@ -17,6 +17,9 @@ import (
 const (
 	// estimatesShare is the inverse of the share of the time that simulations may take, for readers and again for what-if queries.
 	estimatesShare = 40
+	// quietShare replaces it for readers while the queues change at most quietChanges times per second. The scheduler is then mostly
+	// idle, so simulations cost no throughput.
+	quietShare, quietChanges = 4, 100
 	// estimatesLife is the age at which a simulation is repeated although only the time has changed.
 	estimatesLife = 30 * time.Second
 	// scoringInterval is the interval between simulations without readers, whose estimates serve only the calibration.
@@ -38,6 +41,8 @@ type Estimates struct {
 	// renewed is closed when the running simulation ends. It is nil if none runs.
 	renewed   chan struct{}
 	allowance allowance
+	// changes is the number of the queues' changes at the last refill of the allowance.
+	changes uint64
 
 	// supposing serializes the simulations of what-if queries, and guards their allowance.
 	supposing     sync.Mutex
@@ -51,8 +56,8 @@ type Starts struct {
 	version [3]uint64
 }
 
-// has reports whether a gang has an estimate.
-func (s *Starts) has(id gang.ID) bool { return s != nil && !s.of[id].At.IsZero() }
+// has reports whether the simulation covers a gang.
+func (s *Starts) has(id gang.ID) bool { return s != nil && s.of[id] != estimate.Estimate{} }
 
 // Run renews the estimates periodically until the context ends.
 func (e *Estimates) Run(ctx context.Context) {
@@ -104,18 +109,16 @@ func (e *Estimates) renew(ctx context.Context, old *Starts) {
 		close(e.renewed)
 		e.renewed = nil
 	}()
-	if !e.allowance.refill(e.Now(), estimatesShare) {
-		return
-	}
-	next, isCurrent := &Starts{at: e.Now()}, false
+	next, keepsOld := &Starts{at: e.Now()}, false
 	simulation, err := e.simulate(ctx, &e.allowance, func(m *core.Machine) *estimate.Snapshot {
 		next.version = core.EstimateInputVersion(m)
-		if isCurrent = old != nil && old.version == next.version && next.at.Sub(old.at) < estimatesLife; isCurrent {
+		isCurrent := old != nil && old.version == next.version && next.at.Sub(old.at) < estimatesLife
+		if keepsOld = !e.refill(next.at, next.version[0]) || isCurrent; keepsOld {
 			return nil
 		}
 		return core.EstimateInput(m, next.at)
 	})
-	if err != nil || isCurrent {
+	if err != nil || keepsOld {
 		return
 	}
 	e.mu.Lock()
@@ -123,6 +126,16 @@ func (e *Estimates) renew(ctx context.Context, old *Starts) {
 	e.latest, next.of = next, e.calibration.Apply(simulation)
 	e.calibration.Retain(simulation)
 	e.calibration.Remember(simulation, next.of)
+}
+
+// refill adds to the readers' allowance, and reports whether time is left. changes counts the changes of the queues.
+func (e *Estimates) refill(now time.Time, changes uint64) bool {
+	share := time.Duration(estimatesShare)
+	if float64(changes-e.changes) <= quietChanges*now.Sub(e.allowance.at).Seconds() {
+		share = quietShare
+	}
+	e.changes = changes
+	return e.allowance.refill(now, share)
 }
 
 // simulate takes a snapshot in the decision loop, simulates it, and charges both to an allowance. A nil snapshot has no gangs.
@@ -134,6 +147,9 @@ func (e *Estimates) simulate(ctx context.Context, a *allowance, take func(*core.
 	if err := e.Query(ctx, func(m *core.Machine) { began = e.Now(); snapshot = take(m) }); err != nil {
 		return nil, err
 	}
+	if snapshot == nil {
+		return &estimate.Simulation{}, nil
+	}
 	defer func() {
 		a.left -= e.Now().Sub(began)
 		if cause := recover(); cause != nil {
@@ -141,9 +157,6 @@ func (e *Estimates) simulate(ctx context.Context, a *allowance, take func(*core.
 			e.Failed(err)
 		}
 	}()
-	if snapshot == nil {
-		return &estimate.Simulation{}, nil
-	}
 	return estimate.Simulate(snapshot), nil
 }
 

@@ -76,11 +76,11 @@ func TestSimulationsKeepToTheirShareOfTheTime(t *testing.T) {
 	began, clock := w.Now, w.Now
 	e.Now = func() time.Time { clock = clock.Add(time.Second); return clock }
 	simulations := map[*explain.Starts]bool{}
-	for i := range 400 {
+	for i := range 60 {
 		declare(w, "red", fmt.Sprint("g", i), "", 1)
 		simulations[e.Current(context.Background())] = true
 	}
-	if share := float64(len(simulations)) / clock.Sub(began).Seconds(); len(simulations) < 5 || share > .05 {
+	if share := float64(len(simulations)) / clock.Sub(began).Seconds(); share < .2 || share > .3 {
 		t.Errorf("%d simulations of a second each ran in %s", len(simulations), clock.Sub(began))
 	}
 }

@@ -165,7 +165,8 @@ func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences [
 	}
 	n.forShares(charge).Each(func(name string, _ int64) {
 		if used, share := n.used.All.Get(name), n.entitled.Get(name); used > share && (sentences == nil || resource.IsGPU(name)) {
-			sentences = []string{fmt.Sprintf("Queue %s uses %s and has a static share of %s, so this job can be evicted if other queues need theirs.",
+			sentences = []string{fmt.Sprintf(
+				"Queue %s uses %s and has a static share of %s, so this job can be evicted if other queues need theirs.",
 				queue, resource.Describe(name, used), resource.Describe(name, share))}
 		}
 	})
