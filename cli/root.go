@@ -74,7 +74,8 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	addGroup(root, "Connect and troubleshoot",
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c))
-	addGroup(root, "Administer the cluster", windows.NewDrainCommand(c), windows.NewCommand(c), backup.NewCommand(c), backup.NewRestoreCommand(c))
+	addGroup(root, "Administer the cluster",
+		windows.NewDrainCommand(c), windows.NewCommand(c), backup.NewCommand(c), backup.NewRestoreCommand(c))
 	inheritExamples(root)
 	moveGlobalFlags(root)
 	completer{c}.addCompletions(root)

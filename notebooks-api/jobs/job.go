@@ -40,6 +40,10 @@ type Job struct {
 	Deleted   time.Time `json:"deleted,omitzero" doc:"The time at which the job's object was deleted. Deleted jobs are returned only with gone=true."`
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The ID of the job that this job retries."`
 
+	RequeuedSeconds int `json:"requeuedSeconds,omitempty" doc:"How long the job was queued again after it had started, as after an eviction. It omits the current wait, and waits before this server started."`
+	// requeuedAt is the beginning of the current wait after a start, or zero.
+	requeuedAt time.Time
+
 	Schedule *jobview.Timing `json:"schedule,omitempty" doc:"The times of a schedule."`
 	LastRun  *LastRun        `json:"lastRun,omitempty" doc:"The newest run of a schedule that has not been deleted. Set only in lists."`
 	RunOf    *jobview.RunOf  `json:"runOf,omitempty" doc:"The schedule that the job is a run of."`
@@ -61,7 +65,8 @@ type Job struct {
 	Waits   []JobWait   `json:"waits,omitempty" doc:"The reasons for which the job's pods waited during the last day, oldest first. Omitted in lists."`
 	Changes []JobChange `json:"changes,omitempty" doc:"The changes that users made to the job through this API. Omitted in lists."`
 
-	LikelyStart *explainv1.Likely `json:"likelyStart,omitempty" doc:"The likely start of a queued job. Set only in lists with starts=true, if the scheduler has an estimate and responds in time."`
+	LikelyStart   *explainv1.Likely `json:"likelyStart,omitempty" doc:"The likely start of a queued job. Set only in lists with starts=true, if the scheduler has an estimate and responds in time."`
+	WhyNoEstimate string            `json:"whyNoEstimate,omitempty" doc:"What is missing for likelyStart, if that is known."`
 
 	Forecast *Forecast `json:"forecast,omitempty" doc:"The scheduler's start forecast at the time of the submission or dry run."`
 	Replaced string    `json:"replaced,omitempty" doc:"The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission."`

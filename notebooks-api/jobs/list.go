@@ -210,7 +210,8 @@ func (a *API) addStarts(ctx context.Context, namespace string, views []Job, jobs
 			for _, pod := range a.index.status(j.record).Pods {
 				pods = append(pods, pod.Name)
 			}
-			view.LikelyStart = starts().Of(view.Namespace, view.Kind+"/"+view.Name, pods)
+			start := starts().Of(view.Namespace, view.Kind+"/"+view.Name, pods)
+			view.LikelyStart, view.WhyNoEstimate = start.Likely, start.WhyNone
 		}
 	}
 }

@@ -27,6 +27,16 @@ func (j *Job) noteStart(pods []jobview.PodStatus) {
 	}
 }
 
+// noteRequeue adds up the time for which a job is queued after its first start.
+func (j *Job) noteRequeue(now time.Time) {
+	switch waitsAgain := j.State == Queued && !j.Started.IsZero(); {
+	case waitsAgain && j.requeuedAt.IsZero():
+		j.requeuedAt = now
+	case !waitsAgain && !j.requeuedAt.IsZero():
+		j.RequeuedSeconds, j.requeuedAt = j.RequeuedSeconds+int(now.Sub(j.requeuedAt).Seconds()), time.Time{}
+	}
+}
+
 // isStopped reports whether a job in this state neither runs nor waits to run.
 func (s State) isStopped() bool { return s == Suspended || s.isTerminal() }
 
@@ -35,7 +45,7 @@ func (s State) isStopped() bool { return s == Suspended || s.isTerminal() }
 func (j *Job) inherit(earlier *Job) {
 	j.OOMKilled = earlier.OOMKilled
 	if resumed := earlier.State.isStopped() && !j.State.isStopped(); !resumed {
-		j.Started = earlier.Started
+		j.Started, j.RequeuedSeconds, j.requeuedAt = earlier.Started, earlier.RequeuedSeconds, earlier.requeuedAt
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -104,4 +105,21 @@ func TestAJobThatWaitsAgainKeepsItsStartTimeAndHasNoDuration(t *testing.T) {
 	if job := putJob(t, x, 2, false); job.State != Queued || !job.Started.Equal(hour(2)) || job.duration(hour(9)) >= 0 {
 		t.Errorf("the job is %s, started at %v and ran for %v", job.State, job.Started, job.duration(hour(9)))
 	}
+}
+
+func TestTheWaitsAfterTheFirstStartAreAddedUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := NewIndex()
+		putJob(t, x, 1, false)
+		time.Sleep(time.Hour) // The clock is simulated.
+		for version := range 2 {
+			runPod(x, hour(0), runningSince(2))
+			time.Sleep(time.Minute)
+			putJob(t, x, 2+version, false)
+			time.Sleep(time.Minute)
+		}
+		if job := putJob(t, x, 4, true); job.RequeuedSeconds != 240 {
+			t.Errorf("the job was queued again for %d s, want 240", job.RequeuedSeconds)
+		}
+	})
 }

@@ -51,6 +51,7 @@ func (x *Index) compute(r *record) {
 	r.job.noteOOMKills(s.Pods)
 	r.job.noteStart(s.Pods)
 	r.job.show(&s)
+	r.job.noteRequeue(time.Now())
 	r.withPods = r.job.podDetail()
 	if r.wait = ""; s.State != jobview.Failed {
 		own := r.stored.Status(jobview.Observed{NamespaceQueue: seen.NamespaceQueue})

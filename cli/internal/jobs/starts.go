@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/kube/schedulerclient"
@@ -23,8 +22,8 @@ func readStarts(ctx context.Context, c *apiclient.Cluster) schedulerclient.Start
 	return client.Starts(ctx, c.Namespace)
 }
 
-// startOf returns the likely start of a job, or nil.
-func startOf(starts schedulerclient.Starts, j *workload.Job, pods []corev1.Pod) *explainv1.Likely {
+// startOf returns the likely start of a job.
+func startOf(starts schedulerclient.Starts, j *workload.Job, pods []corev1.Pod) schedulerclient.Estimate {
 	names := make([]string, len(pods))
 	for i := range pods {
 		names[i] = pods[i].Name

@@ -44,12 +44,16 @@ func jobTable(ctx context.Context, c *apiclient.Cluster, withStarts bool) (*outp
 	l := &output.Table{
 		Summary: jobSummary(c, statuses), Headings: []string{"JOB", "QUEUE", "STATE", "PODS", output.AgeHeading, "PROGRESS OR REASON"},
 	}
+	whyNoStart := ""
 	for i := range jobs {
-		var start *explainv1.Likely
+		var start schedulerclient.Estimate
 		if withStarts && statuses[i].State == jobview.Queued {
 			start = startOf(starts(), &jobs[i], own[i])
 		}
-		l.Rows = append(l.Rows, jobRow(&jobs[i], &statuses[i], start))
+		l.Rows, whyNoStart = append(l.Rows, jobRow(&jobs[i], &statuses[i], start.Likely)), cmp.Or(whyNoStart, start.WhyNone)
+	}
+	if whyNoStart != "" {
+		l.Summary += " Some have no likely start: " + whyNoStart + "."
 	}
 	if c.Namespace == "" {
 		l.AddNamespaces(func(row int) string { return jobs[row].Object.GetNamespace() })

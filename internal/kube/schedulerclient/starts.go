@@ -13,7 +13,13 @@ import (
 const startsTimeout = 3 * time.Second
 
 // Starts holds the likely starts of waiting gangs, under each name that can refer to them.
-type Starts map[gangName]*explainv1.Likely
+type Starts map[gangName]Estimate
+
+// Estimate is a likely start, or what is missing for one. Both can be empty.
+type Estimate struct {
+	Likely  *explainv1.Likely
+	WhyNone string
+}
 
 type gangName struct{ namespace, kind, name string }
 
@@ -35,20 +41,20 @@ func (c *Client) Starts(ctx context.Context, namespace string) Starts {
 	return starts
 }
 
-// Add adds the likely start of a gang, if it has one.
+// Add adds the estimate of a waiting gang.
 func (s Starts) Add(g *explainv1.Gang) {
-	if g.Start == nil || g.Start.Likely == nil {
+	if g.Start == nil {
 		return
 	}
 	for _, name := range []gangName{
 		{g.Namespace, g.Kind, g.Name}, {g.Namespace, strings.ToLower(g.Owner.Kind), g.Owner.Name}, {g.Namespace, "", g.Owner.Name},
 	} {
-		s[name] = sooner(s[name], g.Start.Likely)
+		s[name] = sooner(s[name], Estimate{g.Start.Likely, g.Start.WhyNoEstimate})
 	}
 }
 
-// Of returns the first likely start among the gangs of a job, or nil. The job is given as KIND/NAME, with the names of its pods.
-func (s Starts) Of(namespace, job string, pods []string) (first *explainv1.Likely) {
+// Of returns the first likely start among the gangs of a job. The job is given as KIND/NAME, with the names of its pods.
+func (s Starts) Of(namespace, job string, pods []string) (first Estimate) {
 	for _, c := range Candidates(job) {
 		first = sooner(first, s[gangName{namespace, strings.ToLower(c.Kind), c.Name}])
 	}
@@ -58,8 +64,8 @@ func (s Starts) Of(namespace, job string, pods []string) (first *explainv1.Likel
 	return first
 }
 
-func sooner(a, b *explainv1.Likely) *explainv1.Likely {
-	if a == nil || b != nil && b.At.Before(a.At) {
+func sooner(a, b Estimate) Estimate {
+	if a == (Estimate{}) || b.Likely != nil && (a.Likely == nil || b.Likely.At.Before(a.Likely.At)) {
 		return b
 	}
 	return a

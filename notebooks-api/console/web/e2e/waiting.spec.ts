@@ -77,7 +77,7 @@ test('a job gets a start time although one running job declares no runtime', asy
   await expectFits(page)
 
   await page.goto('/console/jobs')
-  await expect(page.getByRole('row', { name: /pretrain/ }).getByTitle(/^likely start, in (3 h 0\d|2 h 5\d)/)).toHaveText(/^about .*\d\d:\d\d$/)
+  await expect(page.getByRole('row', { name: /pretrain/ }).getByTitle(/^likely start, in (3 h 0\d|2 h 5\d)/)).toHaveText(/^likely .*\d\d:\d\d$/)
   await expectFits(page)
 
   await page.goto('/console/what-if?workers=2&gpus=4&cpus=1&memory=1&queue=foreign')
@@ -94,7 +94,7 @@ test('a user sees who uses the quota, and asks for the quota that is left', asyn
   await expect(page.locator('.quota-holders li')).toHaveText([/^sweep4ends about/, /^another tenant4ends about/, /^left4this job requests 8/])
   await expect(page.getByRole('main')).not.toContainText('confidential')
   await expect(page.locator('.when')).toContainText(/likely start, in (1 h 0\d|5\d min|60 min).*80.% chance from/)
-  await expect(rowsUnder(page, 'Ways to start sooner')).toHaveText([/^now4 pods had 1 GPU each/, /^nowthere were 2 pods instead of 4/, /^about .*you changed nothing/])
+  await expect(rowsUnder(page, 'Ways to start sooner')).toHaveText([/^now4 pods had 1 GPU each/, /^nowthere were 2 pods instead of 4/, /^likely .*you changed nothing/])
   await expectAccessible(page)
   await expectFits(page)
 

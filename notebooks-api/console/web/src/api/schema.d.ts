@@ -2762,6 +2762,11 @@ export interface components {
             requests?: {
                 [key: string]: string;
             };
+            /**
+             * Format: int64
+             * @description How long the job was queued again after it had started, as after an eviction. It omits the current wait, and waits before this server started.
+             */
+            requeuedSeconds?: number;
             /** @description The ID of the job that this job retries. */
             retryOf?: string;
             /** @description The schedule that the job is a run of. */
@@ -2784,6 +2789,8 @@ export interface components {
             waits?: components["schemas"]["JobWait"][] | null;
             /** @description Warnings about manifest fields that were corrected or have no effect, and about data that is currently unavailable. */
             warnings?: string[] | null;
+            /** @description What is missing for likelyStart, if that is known. */
+            whyNoEstimate?: string;
         };
         JobChange: {
             /** Format: date-time */

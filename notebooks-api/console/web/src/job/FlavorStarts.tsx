@@ -17,8 +17,8 @@ export function FlavorStarts({ job, gang }: { job: Job; gang: Gang }) {
         <thead><tr><th>Flavor</th><th>Start</th><th>Reason</th></tr></thead>
         <tbody>
           {all.map(({ flavor, prediction: { starts, evicted, estimate, verdict } }) => {
-            const time = startTimeOf(estimate)
-            const later = time ? shortTime(time, now) : verdict?.needsAction ? 'never' : 'unknown'
+            const time = (all.length === 1 ? startTimeOf(gang.start) : undefined) ?? startTimeOf(estimate)
+            const later = time ? shortTime(time, now) : verdict?.needsAction ? 'never' : 'later'
             return (
               <tr key={flavor}>
                 <td className="m">{flavor}</td>

@@ -52,6 +52,7 @@ export function JobRow({ job, now, current, selection, index, measure }: Props) 
 // StartCell shows when a job has started, or is likely to start.
 function StartCell({ job, now }: Pick<Props, 'job' | 'now'>) {
   const likely = job.likelyStart && startTimeOf({ likely: job.likelyStart })
+  if (job.whyNoEstimate) return <td className="n x q" title={job.whyNoEstimate}>unknown</td>
   if (!likely) return <td className="n x q">{job.started && job.state !== 'Queued' && formatTime(new Date(job.started), now)}</td>
   const { caption, detail } = describeStart(likely, now)
   return <td className="n x" title={`${caption}; ${detail}`}>{shortTime(likely, now)}</td>

@@ -37,7 +37,7 @@ function formatStart({ at, basis }: StartTime, now: Date): string {
 
 // shortTime returns a start time for a table or a chart, such as "by 14:30".
 export function shortTime({ at, basis }: StartTime, now: Date): string {
-  return `${isBound(basis) ? 'by' : 'about'} ${formatStart({ at, basis }, now)}`
+  return `${isBound(basis) ? 'by' : basis === 'likely' ? 'likely' : 'about'} ${formatStart({ at, basis }, now)}`
 }
 
 const conditions = {
