@@ -116,7 +116,7 @@ func (o *options) run(c *cobra.Command) error {
 	}
 	var notes []string
 	if !o.evicts {
-		notes = append(notes, "Reclaim, which Muster enables by default. To simulate it, add --reclaim")
+		notes = append(notes, "reclaim, which Muster enables by default; to simulate it, add --reclaim")
 		scheduler.Reclaim = preemption.Limits{}
 	}
 	if os.Getenv("GOGC") == "" { // A replay has a small heap and much garbage.

@@ -66,7 +66,7 @@ func TestNodesAndQueuesComeFromManifests(t *testing.T) {
 		"now.yaml": queueWith("a", ""), "limited.yaml": queueWith("a", "capability: {nvidia.com/gpu: 8}") + queueWith("unused", ""),
 	}, "--nodes nodes.yaml --queues now.yaml --compare-queues limited.yaml")
 	requireAll(t, text, "Muster 0 s 0 s 0 s", "Alternative 20 min 0 s 60 min", "queue a, from Muster to Alternative: mean 0 s → 30 min",
-		"adjusted 1 job: its queue is not in the file of queues")
+		"these queues are not in the file of queues, and get the weight 1: <script>b")
 }
 
 func TestJobsKeepToTheirPartitionAndToTheLimitsOfUsers(t *testing.T) {
@@ -80,7 +80,27 @@ func TestJobsKeepToTheirPartitionAndToTheLimitsOfUsers(t *testing.T) {
 
 func TestAJobThatCannotStartIsReported(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{"jobs.csv": threeJobs + "9,9,10,4000000,a\n9,9,10,16,a\n"}, "--nodes 1:gpu=8")
-	requireAll(t, text, "3 jobs", "Muster: the results omit 2 jobs that cannot start")
+	requireAll(t, text, "5 jobs", "CANNOT START", "100 % 2", "Longer waits: 2 jobs cannot start in the run Muster", "Muster: 2 jobs cannot start")
+}
+
+func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{
+		"jobs.csv": "submit,duration,cpus,account\n0,600,8,ML_Lab\n0,600,8,ML_Lab\n",
+		"q.yaml":   queueWith("ml-lab", "capability: {cpu: 8, nvidia.com/gpu@a100: 4}, deservd: {cpu: 1}"),
+	}, "--nodes 2:cpu=8,gpu=1 --queues q.yaml")
+	requireAll(t, text, "Muster 5.0 min", "no job requests any", "the amounts of nvidia.com/gpu@a100", `the unknown field "deservd"`)
+}
+
+func TestANodeCanBeInSeveralPartitions(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,cpus,partition\n0,600,8,a\n0,600,8,b\n"},
+		"--nodes 1:cpu=8,partition=a,partition=b --nodes 1:cpu=8")
+	requireAll(t, text, "Muster 5.0 min")
+}
+
+func TestAJobFromBeforeTheExportedPeriodDoesNotDiluteTheUtilization(t *testing.T) {
+	const jobs = "submit,duration,gpus\n0,1003600,4\n996400,3600,4\n1000000,3600,4\n1003600,3600,4\n"
+	text, _ := evaluate(t, map[string]string{"jobs.csv": jobs}, "--nodes 1:gpu=8")
+	requireAll(t, text, "4 jobs in 60 min", "100 %")
 }
 
 func TestMistakesAreNamed(t *testing.T) {

@@ -30,6 +30,7 @@ func (r *report) addPlots(u usage, all []*series) error {
 	} {
 		p := plot.New()
 		p.Legend.Top, p.Legend.Left, p.Legend.XOffs, p.Legend.Padding = true, true, vg.Points(8), vg.Points(3)
+		p.X.Tick.Marker, p.Y.Tick.Marker = plot.TickerFunc(shortTicks), plot.TickerFunc(shortTicks)
 		if err := draw(p); err != nil {
 			return err
 		}
@@ -41,6 +42,17 @@ func (r *report) addPlots(u usage, all []*series) error {
 		r.Plots = append(r.Plots, template.HTML(element)) //nolint:gosec // SVG escapes all texts.
 	}
 	return nil
+}
+
+// shortTicks returns the default ticks, without trailing zeros.
+func shortTicks(low, high float64) []plot.Tick {
+	ticks := plot.DefaultTicks{}.Ticks(low, high)
+	for i := range ticks {
+		if !ticks[i].IsMinor() {
+			ticks[i].Label = fmt.Sprintf("%.6g", ticks[i].Value)
+		}
+	}
+	return ticks
 }
 
 func drawWaits(p *plot.Plot, title string, groups []group, all []*series) error {

@@ -31,8 +31,10 @@ type series struct {
 	nodes int
 	// stuck counts the jobs that never start, and adjusted those that differ from the history.
 	stuck, adjusted trace.Tally
-	evictions       int
-	lostGPUHours    float64
+	// undeclared holds the queues of the history that the file of queues lacks.
+	undeclared   []string
+	evictions    int
+	lostGPUHours float64
 }
 
 func newSeries(name string, s *site) *series {
@@ -105,7 +107,7 @@ func newReplayer(name string, s *site, o core.Options) *replayer {
 	for i, n := range s.nodes {
 		n.Name, n.Ready = simulation.NodeName(i), true
 		r.sim.Tell(core.NodeSet{Node: n})
-		for _, partition := range []string{"", n.Labels[partitionLabel]} {
+		for _, partition := range append(slices.Collect(maps.Keys(n.Labels)), "") {
 			r.largest[partition] = r.largest[partition].Max(n.Allocatable)
 		}
 	}
@@ -123,14 +125,17 @@ func newReplayer(name string, s *site, o core.Options) *replayer {
 // queueOf returns the leaf queue for a name in the history, and creates it if necessary.
 func (r *replayer) queueOf(name string) string {
 	leaf := queue.Spec{Name: cmp.Or(name, queue.Default), Weight: 1, Backfill: true}
+	if _, isDeclared := r.isLeaf[trace.QueueKey(leaf.Name)]; isDeclared {
+		leaf.Name = trace.QueueKey(leaf.Name)
+	}
 	switch isLeaf, isDeclared := r.isLeaf[leaf.Name]; {
 	case leaf.Name == queue.Root, isDeclared && !isLeaf:
 		leaf.Parent, leaf.Name = leaf.Name, leaf.Name+" (own jobs)"
-		r.adjusted.Add("its queue has children, so it runs in another child with the weight 1", fmt.Sprintf("%.63s", name))
+		r.adjusted.Add("the queue has children, so the job runs in another child with the weight 1", fmt.Sprintf("%.63s", name))
 	case isDeclared:
 		return leaf.Name
-	case len(r.isLeaf) > 0:
-		r.adjusted.Add("its queue is not in the file of queues, and gets the weight 1", fmt.Sprintf("%.63s", leaf.Name))
+	case len(r.isLeaf) > 0 && !r.added[leaf.Name]:
+		r.undeclared = append(r.undeclared, leaf.Name)
 	}
 	if !r.added[leaf.Name] {
 		r.added[leaf.Name] = true
@@ -148,17 +153,17 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	node, isKnown := r.largest[from.Partition]
 	switch {
 	case isKnown && from.Partition != "":
-		j.Affinity = gang.Term{{Key: partitionLabel, Operator: gang.In, Values: []string{from.Partition}}}
+		j.Affinity = gang.Term{{Key: from.Partition, Operator: gang.In, Values: []string{inPartition}}}
 	case !isKnown:
 		node = r.largest[""]
-		r.adjusted.Add("no node is in its partition, so it can use every node", fmt.Sprintf("%.63s", from.Partition))
+		r.adjusted.Add("no node is in the partition, so the job can use every node", fmt.Sprintf("%.63s", from.Partition))
 	}
 	all := resource.Vector{}.With(r.gpu, resource.FromWhole(r.gpu, int64(from.GPUs)))
 	for _, a := range []resource.Amount{{Name: resource.CPU, Value: from.MilliCPU}, {Name: resource.Memory, Value: from.Memory}} {
 		if r.total.Get(a.Name) > 0 {
 			all = all.With(a.Name, a.Value)
 		} else if a.Value > 0 {
-			r.adjusted.Add("no node has an amount of "+a.Name+", so its request for that is ignored", "")
+			r.adjusted.Add("no node has an amount of "+a.Name+", so that request is ignored", "")
 		}
 	}
 	if j.Pods == 0 {
@@ -172,7 +177,7 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	j.Pods = int(min(max(int64(j.Pods), 1), r.total.Pods+1, maxPodsOfJob))
 	pods := int64(j.Pods)
 	if j.GPUs = int(divideUp(int64(from.GPUs), pods)); j.GPUs*j.Pods > from.GPUs {
-		r.adjusted.Add("it gets more GPUs, so that all its pods have the same size", "")
+		r.adjusted.Add("the job gets more GPUs, so that all its pods have the same size", "")
 	}
 	j.Request = resource.Vector{MilliCPU: all.MilliCPU / pods, Memory: all.Memory / pods, Pods: 1}.
 		With(r.gpu, resource.FromWhole(r.gpu, int64(j.GPUs)))

@@ -12,11 +12,12 @@ import (
 	"unicode"
 
 	"muster.sh/muster/benchmarks/trace"
+	"muster.sh/muster/scheduler/gang"
 )
 
 // report holds the results for the terminal and for the page.
 type report struct {
-	File, Period, Resource string
+	File, Extent, Resource string
 	Series                 []seriesReport
 	All                    group
 	Queues, Sizes          []group
@@ -30,6 +31,8 @@ type report struct {
 type seriesReport struct {
 	Name, Cluster, Evictions string
 	Utilization              float64
+	// Stuck counts the jobs that cannot start.
+	Stuck int
 }
 
 // ignored lists the omissions of every replay.
@@ -44,41 +47,68 @@ var ignored = []string{
 	"Checkpoints. An evicted job starts again from its beginning, and the lost time counts as waiting.",
 }
 
-func newReport(file string, h *trace.History, all []*series, siteNotes []string) *report {
+// newReport summarizes the series. omitted describes the settings that the replays have ignored.
+func newReport(file string, h *trace.History, all []*series, omitted []string) *report {
 	jobs, u := comparableJobs(all), usageOf(h)
 	r := &report{
-		File: file, Period: formatWait(h.Jobs[len(h.Jobs)-1].At), Resource: u.name(), Notes: h.Notes(), Ignored: slices.Clone(ignored),
-		All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
+		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " in " + formatWait(u.period), Resource: u.name(), Notes: h.Notes(),
+		Ignored: slices.Clone(ignored), All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
 	}
 	if !h.Began.IsZero() {
-		r.Period += " from " + h.Began.Format(time.DateOnly)
+		r.Extent += " from " + h.Began.Add(u.from).Format(time.DateOnly)
+	}
+	if !u.ofGPUs && all[0].gpus() > 0 {
+		r.Notes = append(r.Notes, "the nodes have GPUs, but no job requests any")
 	}
 	for _, s := range all {
-		used := u.in(s)
-		r.Series = append(r.Series, seriesReport{Name: s.name, Cluster: s.describeCluster(), Utilization: used.mean})
-		if s.evictions > 0 {
-			r.Series[len(r.Series)-1].Evictions = fmt.Sprintf("%d, which lose %.0f GPU hours", s.evictions, s.lostGPUHours)
-			r.Notes = append(r.Notes, fmt.Sprintf("%s: %d evictions lose %.0f GPU hours; to see the waits without them, add --reclaim=false",
-				s.name, s.evictions, s.lostGPUHours))
-		}
-		r.Notes = slices.Concat(r.Notes, s.adjusted.Lines(s.name+": adjusted %s", "job"),
-			s.stuck.Lines(s.name+": the results omit %s that cannot start", "job"))
-		const full = 101 // Rounded times can overlap a little.
-		if slices.Max(used.parts) > full {
-			r.Notes = append(r.Notes, fmt.Sprintf("the observed jobs used up to %.0f %% of the %ss of --nodes: the real cluster was larger",
-				slices.Max(used.parts), u.name()))
-		}
+		r.addSeries(s, u)
 	}
 	if len(h.Unused) > 0 {
 		r.Ignored = append(r.Ignored, "These columns of the file: "+strings.Join(h.Unused, ", ")+".")
 	}
-	for _, note := range slices.Compact(slices.Sorted(slices.Values(siteNotes))) {
-		r.Ignored = append(r.Ignored, note+".")
+	for _, note := range slices.Compact(slices.Sorted(slices.Values(omitted))) {
+		r.Notes = append(r.Notes, "the replay ignores "+note)
 	}
 	r.addWorse("", r.All)
 	r.addWorse("queue ", r.Queues...)
 	r.addWorse("jobs with ", r.Sizes...)
 	return r
+}
+
+func (r *report) addSeries(s *series, u usage) {
+	used := u.in(s)
+	row := seriesReport{Name: s.name, Cluster: s.describeCluster(), Utilization: used.mean}
+	for _, c := range s.stuck {
+		row.Stuck += c.N
+	}
+	if row.Stuck > 0 {
+		r.Worse = append(r.Worse, fmt.Sprintf("%s cannot start in the run %s; the waits of all runs omit them, and look shorter",
+			gang.Plural(row.Stuck, "job", "jobs"), s.name))
+	}
+	if s.evictions > 0 {
+		row.Evictions = fmt.Sprintf("%d, with a loss of %.1f GPU hours", s.evictions, s.lostGPUHours)
+		r.Notes = append(r.Notes, s.name+": evictions: "+row.Evictions+"; to see the waits without them, add --reclaim=false")
+	}
+	if len(s.undeclared) > 0 {
+		r.Notes = append(r.Notes, s.name+": these queues are not in the file of queues, and get the weight 1: "+list(s.undeclared))
+	}
+	r.Series = append(r.Series, row)
+	r.Notes = slices.Concat(r.Notes, s.adjusted.Lines(s.name+": adjusted %s", "job"), s.stuck.Lines(s.name+": %s cannot start", "job"))
+	const full = 101 // Rounded times can overlap a little.
+	if slices.Max(used.parts) > full {
+		r.Notes = append(r.Notes, fmt.Sprintf("the observed jobs used up to %.0f %% of the %ss of --nodes: "+
+			"the real cluster was larger, or jobs were interrupted", slices.Max(used.parts), u.name()))
+	}
+}
+
+// list joins the first distinct names, and counts the others.
+func list(names []string) string {
+	const most = 10
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > most {
+		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	return fmt.Sprintf("%.1000s", strings.Join(names, ", "))
 }
 
 func (s *series) describeCluster() string {
@@ -102,11 +132,11 @@ const maxPrinted = 10
 
 func (r *report) writeText(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "%d jobs in %s\n\n\tMEAN WAIT\tMEDIAN\tP95\t%sS USED\n", r.All.Jobs, r.Period, r.Resource)
+	fmt.Fprintf(w, "%s\n\n\tMEAN WAIT\tMEDIAN\tP95\t%sS USED\tCANNOT START\n", r.Extent, r.Resource)
 	for n, s := range r.Series {
 		waits := r.All.Waits[n]
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.0f %%\n",
-			s.Name, formatWait(waits.Mean), formatWait(waits.Median), formatWait(waits.P95), s.Utilization)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.0f %%\t%d\n",
+			s.Name, formatWait(waits.Mean), formatWait(waits.Median), formatWait(waits.P95), s.Utilization, s.Stuck)
 	}
 	worse := r.Worse
 	if len(worse) > maxPrinted {

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
+	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/userfile"
@@ -26,16 +27,16 @@ import (
 )
 
 const (
-	// partitionLabel is the label of a simulated node that holds its Slurm partition.
-	partitionLabel = "partition"
-	defaultGPU     = "nvidia.com/gpu"
-	maxNodes       = 20_000
+	defaultGPU  = "nvidia.com/gpu"
+	maxNodes    = 20_000
+	inPartition = "true"
 	// maxPods is the kubelet's default.
 	maxPods = 110
 )
 
 // site is one configuration of a cluster.
 type site struct {
+	// The labels of the nodes are the names of their Slurm partitions.
 	nodes  []cluster.Node
 	queues []queue.Spec
 	// notes describes what the files contain, but the replay ignores.
@@ -100,13 +101,13 @@ func (s *site) typicalNode() (typical cluster.Node, err error) {
 }
 
 func parseNode(text, gpu string) (cluster.Node, error) {
-	n := cluster.Node{Allocatable: resource.Vector{Pods: maxPods}}
+	n := cluster.Node{Allocatable: resource.Vector{Pods: maxPods}, Labels: map[string]string{}}
 	for item := range strings.SplitSeq(text, ",") {
 		name, amount, _ := strings.Cut(strings.TrimSpace(item), "=")
 		q, err := quantity.Positive(amount)
 		switch name {
-		case partitionLabel:
-			n.Labels = map[string]string{partitionLabel: amount}
+		case "partition":
+			n.Labels[amount] = inPartition
 			continue
 		case "memory", "mem":
 			name = resource.Memory
@@ -156,7 +157,7 @@ func (s *site) addNodesOfFile(path string) error {
 		return fmt.Errorf("%s: a cluster needs from 1 to %d nodes outside the control plane", path, maxNodes)
 	}
 	if omitted > 0 {
-		s.notes = append(s.notes, fmt.Sprintf("The control plane's nodes in %s (%d)", path, omitted))
+		s.notes = append(s.notes, fmt.Sprintf("the control plane's nodes in %s (%d)", path, omitted))
 	}
 	return nil
 }
@@ -173,14 +174,37 @@ func (s *site) setQueues(path string) error {
 		if problem := cmp.Or(q.Refused, strings.Join(q.Warnings, "; ")); problem != "" {
 			return fmt.Errorf("%s: queue %.253s: %s", path, q.Name, problem)
 		}
-		if q.Budget > 0 || q.IdleGPUTimeout != nil {
-			s.notes = append(s.notes, "The budget and the timeout for idle GPUs of queue "+q.Name)
+		if omitted := ignoredSettings(o, &q); len(omitted) > 0 {
+			s.notes = append(s.notes, fmt.Sprintf("these settings of queue %s in %s: %s", q.Name, path, list(omitted)))
 		}
 		q.Namespaces, q.Listed, q.Closed = nil, false, false
 		byName[q.Name] = q
 	}
 	s.queues = slices.SortedFunc(maps.Values(byName), func(a, b queue.Spec) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
+}
+
+// ignoredSettings names the settings of a queue that have no effect in a replay.
+func ignoredSettings(o *unstructured.Unstructured, q *queue.Spec) (names []string) {
+	if q.Budget > 0 {
+		names = append(names, "the budget")
+	}
+	if q.IdleGPUTimeout != nil {
+		names = append(names, "the timeout for idle GPUs")
+	}
+	for _, a := range slices.Concat(q.Capability, q.Deserved, q.Guarantee.Extra) {
+		if resource.HasFlavor(a.Name) {
+			names = append(names, "the amounts of "+a.Name)
+		}
+	}
+	spec, _ := o.Object["spec"].(map[string]any)
+	err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(spec, &volcano.QueueSpec{}, true)
+	if strict, isStrict := runtime.AsStrictDecodingError(err); isStrict {
+		for _, unknown := range strict.Errors() {
+			names = append(names, "the "+unknown.Error())
+		}
+	}
+	return names
 }
 
 // readObjects returns the objects of a kind from YAML or JSON documents and lists.

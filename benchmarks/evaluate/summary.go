@@ -108,13 +108,20 @@ type utilization struct {
 type usage struct {
 	history *trace.History
 	ofGPUs  bool
-	// period ends with the last submission, after which the cluster empties only because the history ends.
-	period time.Duration
+	// The period begins at from, with the first end: an export can include earlier jobs, but only those that were still running. It
+	// ends with the last submission, after which the cluster empties only because the history ends.
+	from, period time.Duration
 }
 
 func usageOf(h *trace.History) usage {
-	u := usage{h, slices.ContainsFunc(h.Jobs, func(j trace.Job) bool { return j.GPUs > 0 }), h.Jobs[len(h.Jobs)-1].At}
-	u.period = cmp.Or(u.period, h.Jobs[0].Runs)
+	u := usage{history: h, ofGPUs: slices.ContainsFunc(h.Jobs, func(j trace.Job) bool { return j.GPUs > 0 })}
+	end := func(j trace.Job) time.Duration { return j.At + j.Waited + j.Runs }
+	firstEnd := end(slices.MinFunc(h.Jobs, func(a, b trace.Job) int { return cmp.Compare(end(a), end(b)) }))
+	last := h.Jobs[len(h.Jobs)-1].At
+	if firstEnd < last {
+		u.from = firstEnd
+	}
+	u.period = cmp.Or(last-u.from, h.Jobs[0].Runs)
 	return u
 }
 
@@ -137,8 +144,8 @@ func (u usage) in(s *series) utilization {
 		if wait == notStarted || capacity == 0 {
 			continue
 		}
-		from, until := (j.At+wait).Seconds()/width, (j.At+wait+j.Runs).Seconds()/width
-		for n := int(min(from, intervals)); n < intervals && float64(n) < until; n++ {
+		from, until := (j.At+wait-u.from).Seconds()/width, (j.At+wait+j.Runs-u.from).Seconds()/width
+		for n := int(min(max(from, 0), intervals)); n < intervals && float64(n) < until; n++ {
 			part := 100 * amount / capacity * (min(until, float64(n+1)) - max(from, float64(n)))
 			out.parts[n], out.mean = out.parts[n]+part, out.mean+part/intervals
 		}

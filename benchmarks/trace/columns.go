@@ -3,6 +3,7 @@ package trace
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -40,8 +41,8 @@ var columnNames = map[column][]string{
 	duration:         {"duration", "duration_s", "ElapsedRaw", "elapsed", "runtime"},
 	timeLimit:        {"time_limit", "time_limit_s", "declared_runtime"},
 	timeLimitMinutes: {"TimelimitRaw"},
-	gpus:             {"gpus", "gpu", "num_gpus", "gpu_num"},
-	cpus:             {"cpus", "cpu", "AllocCPUS", "NCPUS", "ReqCPUS", "num_cpus", "cpu_num"},
+	gpus:             {"gpus", "gpu", "num_gpus", "gpu_num", "gpu_count", "ngpus", "nvidia.com/gpu"},
+	cpus:             {"cpus", "cpu", "AllocCPUS", "NCPUS", "ReqCPUS", "num_cpus", "cpu_num", "cpu_count"},
 	memory:           {"memory", "mem"},
 	tres:             {"AllocTRES", "ReqTRES"},
 	pods:             {"pods", "nodes", "NNodes", "AllocNodes", "num_nodes", "node_num"},
@@ -88,12 +89,19 @@ func (h *header) has(columns ...column) bool {
 	return slices.ContainsFunc(columns, func(c column) bool { _, found := h.index[c]; return found })
 }
 
+var gpuWord = regexp.MustCompile(`(?i)gpu|gres$`)
+
 // check returns an error if a necessary column is missing.
 func (h *header) check() error {
 	var missing string
+	unused := h.unused()
+	ofGPUs := slices.IndexFunc(unused, gpuWord.MatchString)
 	switch hasInterval := h.has(start) && h.has(end); {
-	case len(h.index) == 0:
+	case len(h.index) < 2: // A value such as gpu can look like a name.
 		return errors.New("no line names the columns: the file needs a header such as submit,start,end,gpus,queue")
+	case !h.has(gpus, tres) && ofGPUs >= 0:
+		return fmt.Errorf("the column %.40q is not read, so no job would have GPUs: name it gpus if it holds their number, "+
+			"export AllocTRES instead, or remove it", unused[ofGPUs])
 	case !h.has(submit, eligible):
 		missing = "a column submit"
 	case !hasInterval && !h.has(duration):

@@ -43,6 +43,8 @@ type reader struct {
 	// cells is the current row, and problem is the reason why it is skipped.
 	cells   []string
 	problem Count
+	// guessedMinutes is true if the row has a duration such as 1:30, which only sacct writes without ambiguity.
+	guessedMinutes bool
 }
 
 // Read parses the output of sacct, responses of Muster's GET /v1/jobs, or a CSV file with named columns. It skips and counts the
@@ -135,7 +137,7 @@ func value[T any](r *reader, c column, expected string, parse func(string) (T, e
 
 // read converts a row. It returns false for a row without content, and for one that it has counted as skipped.
 func (r *reader) read(from row) (record, bool) {
-	r.cells, r.problem = from.cells, Count{}
+	r.cells, r.problem, r.guessedMinutes = from.cells, Count{}, false
 	isBlank := func(cells []string) bool { return strings.TrimSpace(strings.Join(cells, "")) == "" }
 	isHeader := slices.EqualFunc(from.cells, r.names, func(a, b string) bool { return strings.TrimSpace(a) == b })
 	switch {
@@ -153,6 +155,8 @@ func (r *reader) read(from row) (record, bool) {
 	r.readSize(&next.Job)
 	if r.problem.Reason != "" {
 		r.history.Skipped.Add(r.problem.Reason, from.place+r.problem.Example)
+	} else if r.guessedMinutes {
+		r.history.Adjusted.Add("a duration such as 1:30 counts as minutes and seconds; for hours, write 1:30:00", from.place)
 	}
 	return next, r.problem.Reason == ""
 }
@@ -162,9 +166,12 @@ func (r *reader) readTimes(j *record) {
 		return value(r, c, "a time such as 2030-01-31 12:00:00", func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
 	}
 	span := func(c column, unit time.Duration) time.Duration {
+		r.guessedMinutes = r.guessedMinutes || strings.Count(r.text(c), ":") == 1 && !r.has(jobID)
 		return value(r, c, "a duration such as 90, 1:30:00 or 2h", func(text string) (time.Duration, error) { return r.parseSpan(text, unit) })
 	}
-	j.submit, j.start, j.end = at(submit), at(start), at(end)
+	j.submit = at(submit)
+	j.start = notBefore(at(start), j.submit)
+	j.end = notBefore(at(end), j.start)
 	ready := at(eligible) // A job that is held, or depends on another, does not wait for capacity.
 	if wasHeld := ready.After(j.submit) && !ready.After(j.start); wasHeld || j.submit.IsZero() {
 		j.submit = ready
@@ -222,8 +229,12 @@ func (r *reader) finish(records []record) error {
 	if first.Year() >= firstYear {
 		r.history.Began = first.In(r.clock.zone)
 	}
+	spellings := map[string]string{}
 	for i := range records {
 		j := &records[i]
+		key := QueueKey(j.Queue)
+		j.Queue = cmp.Or(spellings[key], j.Queue)
+		spellings[key] = j.Queue
 		if j.At = j.submit.Sub(first); r.history.HasWaits {
 			j.Waited = j.start.Sub(j.submit)
 		}

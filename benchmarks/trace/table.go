@@ -2,6 +2,7 @@ package trace
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
@@ -9,8 +10,10 @@ import (
 	"io"
 	"iter"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 )
@@ -42,7 +45,7 @@ func readTable(text []byte) (header, iter.Seq2[row, error], error) {
 			names, _ := newCSV(line, comma).Read() // A line that is invalid with this separator has no names.
 			h := headerOf(names)
 			if h.hasDecimalComma = comma == ';'; h.check() == nil {
-				return h, csvRows(rest, number, comma), nil
+				return h, csvRows(rest, number, comma, &h), nil
 			}
 			if len(h.index) > len(best.index) {
 				best = h
@@ -59,9 +62,9 @@ func newCSV(text []byte, comma rune) *csv.Reader {
 }
 
 // csvRows reads the rows below the line of the header.
-func csvRows(text []byte, above int, comma rune) iter.Seq2[row, error] {
+func csvRows(text []byte, above int, comma rune, h *header) iter.Seq2[row, error] {
 	if comma == '|' && !bytes.HasPrefix(text, []byte(`"`)) { // sacct quotes nothing, so a job's name can have any quotes.
-		return alignedRows(text, above+1, func(line string) []string { return strings.Split(line, "|") })
+		return alignedRows(text, above+1, h.cutAtBars)
 	}
 	return func(yield func(row, error) bool) {
 		for r := newCSV(text, comma); ; {
@@ -84,6 +87,17 @@ func csvRows(text []byte, above int, comma rune) iter.Seq2[row, error] {
 			}
 		}
 	}
+}
+
+// cutAtBars cuts a line of sacct into cells. Additional bars are part of the job's name.
+func (h *header) cutAtBars(line string) []string {
+	cells := strings.Split(line, "|")
+	name, hasName := h.index[application]
+	extra := len(cells) - len(h.names)
+	if isPadded := cells[len(cells)-1] == "" && h.names[len(h.names)-1] != ""; !hasName || extra <= 0 || isPadded {
+		return cells
+	}
+	return slices.Replace(cells, name, name+extra+1, strings.Join(cells[name:name+extra+1], "|"))
 }
 
 // ruler matches the line below the header in the default format of sacct. Its dashes mark the columns.
@@ -140,16 +154,18 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 
 // apiJob holds the fields of the HTTP API's Job that a replay needs.
 type apiJob struct {
-	ID, Namespace, Name, User, Application, EffectiveQueue string
-	Created, Started, Finished, Deleted                    string
-	Pods                                                   int
-	Requests                                               map[string]string
+	ID, Namespace, Name, User, Application, EffectiveQueue, State string
+	Created, Started, Finished, Deleted                           string
+	Pods, RequeuedSeconds                                         int
+	Requests                                                      map[string]string
 }
 
 func (j *apiJob) cells() []string {
-	end, gpus := j.Finished, ""
-	if end == "" {
-		end = j.Deleted
+	start, end, gpus := j.Started, cmp.Or(j.Finished, j.Deleted), ""
+	if at, err := time.Parse(time.RFC3339, start); j.State == "Queued" {
+		start = "" // After an eviction, its wait and its runtime are still unknown.
+	} else if err == nil {
+		start = at.Add(time.Duration(j.RequeuedSeconds) * time.Second).UTC().Format(time.RFC3339)
 	}
 	for name, amount := range j.Requests {
 		if resource.IsGPU(name) {
@@ -157,6 +173,6 @@ func (j *apiJob) cells() []string {
 		}
 	}
 	return []string{
-		j.Created, j.Started, end, j.EffectiveQueue, j.User, j.Application, strconv.Itoa(j.Pods), gpus, j.Requests["cpu"], j.Requests["memory"],
+		j.Created, start, end, j.EffectiveQueue, j.User, j.Application, strconv.Itoa(j.Pods), gpus, j.Requests["cpu"], j.Requests["memory"],
 	}
 }

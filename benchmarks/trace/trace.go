@@ -28,6 +28,9 @@ type Job struct {
 	Queue, User, Partition string
 }
 
+// QueueKey is equal for all spellings of a queue's name. An account can have capitals and underscores, but a Queue cannot.
+func QueueKey(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
+
 // History is the content of a file.
 type History struct {
 	// Jobs is sorted by arrival, and is not empty.

@@ -67,6 +67,31 @@ func TestPagesOfTheHTTPAPIAreRead(t *testing.T) {
 	}
 }
 
+func TestAWaitAfterAnEvictionIsNoRuntime(t *testing.T) {
+	const job = `"requests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z"`
+	h := read(t, `{"items":[{`+job+`,"finished":"2030-01-31T08:10:00Z","requeuedSeconds":300},{`+job+`,"state":"Queued"}]}`, Options{})
+	if want := (Job{MilliCPU: 1000, Runs: 4 * time.Minute, Waited: 6 * time.Minute}); !slices.Equal(h.Jobs, []Job{want}) || len(h.Skipped) != 1 {
+		t.Errorf("got %+v", h)
+	}
+}
+
+func TestTheOdditiesOfRealExportsAreRead(t *testing.T) {
+	// The clocks in New York repeat the hour from 1:00 on 3 November 2030.
+	h := read(t, `JobID|JobName|Account|Submit|Start|End|Timelimit|AllocTRES
+1|a|b|ML_Lab|2030-11-03T01:40:00|2030-11-03T01:50:00|2030-11-03T01:10:00|Partition+|cpu=1
+2|c|ml-lab|2030-11-03T01:41:00|2030-11-03T01:11:00|2030-11-03T01:12:00|30:00|cpu=1`, Options{TimeZone: "America/New_York"})
+	want := []Job{
+		{MilliCPU: 1000, Waited: 10 * time.Minute, Runs: 20 * time.Minute, Model: "a|b", Queue: "ML_Lab"},
+		{At: time.Minute, MilliCPU: 1000, Waited: 30 * time.Minute, Runs: time.Minute, Declared: 30 * time.Minute, Model: "c", Queue: "ML_Lab"},
+	}
+	if !slices.Equal(h.Jobs, want) || h.Notes() != nil {
+		t.Errorf("got %+v", h)
+	}
+	if notes := read(t, "submit,duration,GPU count\n1,1:30,1", Options{}).Notes(); len(notes) != 1 || !strings.Contains(notes[0], "minutes and seconds") {
+		t.Errorf("got %q", notes)
+	}
+}
+
 func TestEveryFormOfATableGivesTheSameJobs(t *testing.T) {
 	layouts := []string{
 		time.RFC3339, time.DateTime, "2006/01/02 15:04:05", "02.01.2006 15:04:05", "02/01/2006 15:04:05", "1/2/06 3:04:05 PM",
@@ -131,16 +156,18 @@ func TestAFaultyRowIsCountedWithItsReason(t *testing.T) {
 func TestAFileThatCouldBeMisreadIsRefused(t *testing.T) {
 	const head = "submit,duration,gpus\n"
 	for text, want := range map[string]string{
-		"":                                "no line names the columns",
-		"submit;gpus\n1;1":                "lacks the columns start and end, or a column duration",
-		head:                              "has no jobs",
-		head + "1,1,x":                    "skipped 1 row: gpus is not a number",
-		head + "01/02/2030 08:00,1,1":     "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
-		head + "47000.25,1,1":             "day numbers of a spreadsheet",
-		head + "1,1,1\n2030-01-31,1,1":    "remove the rows with wrong dates",
-		head + "1,1,1\n\"2,1,1\n3,1,1\n":  "line 3 has a quote that is not closed",
-		`{"items":[{"kind":"Job"}]}`:      "use the responses of GET /v1/jobs",
-		"submit;duration;gpus\n1;1.200;1": "duration is not a duration",
+		"":                 "no line names the columns",
+		"submit;gpus\n1;1": "lacks the columns start and end, or a column duration",
+		head:               "has no jobs",
+		"submit,duration,cpus,AllocGRES\n1,1,1,gpu:8": `the column "AllocGRES" is not read`,
+		"7|train|gpu|2030-01-31T08:00:00":             "no line names the columns",
+		head + "1,1,x":                                "skipped 1 row: gpus is not a number",
+		head + "01/02/2030 08:00,1,1":                 "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
+		head + "47000.25,1,1":                         "day numbers of a spreadsheet",
+		head + "1,1,1\n2030-01-31,1,1":                "remove the rows with wrong dates",
+		head + "1,1,1\n\"2,1,1\n3,1,1\n":              "line 3 has a quote that is not closed",
+		`{"items":[{"kind":"Job"}]}`:                  "use the responses of GET /v1/jobs",
+		"submit;duration;gpus\n1;1.200;1":             "duration is not a duration",
 	} {
 		if _, err := Read([]byte(text), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)

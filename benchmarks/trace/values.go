@@ -19,7 +19,7 @@ var errInvalid = errors.New("invalid value")
 
 // isAbsent reports whether a cell stands for no value.
 func isAbsent(text string) bool {
-	absent := []string{"", "-", "none", "unknown", "null", "nan", "nat", "n/a", "na", "unlimited", "partition_limit", "invalid"}
+	absent := []string{"", "-", "none", "unknown", "null", "nan", "nat", "n/a", "na", "unlimited", "partition_limit", "partition+", "invalid"}
 	return slices.Contains(absent, strings.ToLower(text))
 }
 
@@ -188,4 +188,13 @@ func (c *clock) parse(h *header, text string) (time.Time, error) {
 		}
 	}
 	return time.Time{}, errInvalid
+}
+
+// notBefore chooses the second occurrence of a local time in the hour that the end of daylight saving time repeats, if the first is
+// before an earlier event.
+func notBefore(t, earlier time.Time) time.Time {
+	if later := t.Add(time.Hour); t.Before(earlier) && later.Hour() == t.Hour() {
+		return later
+	}
+	return t
 }

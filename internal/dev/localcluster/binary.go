@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -22,7 +23,8 @@ func (c *Cluster) findBinary(ctx context.Context) (string, error) {
 	if c.spec.Binary != "" {
 		return filepath.Abs(c.spec.Binary)
 	}
-	if self, err := os.Executable(); err == nil && filepath.Base(self) == binaryName {
+	self, _ := os.Executable() // Without it, the binary is built.
+	if filepath.Base(self) == binaryName {
 		return self, nil
 	}
 	if path := os.Getenv("MUSTER_LOCAL"); path != "" {
@@ -31,6 +33,9 @@ func (c *Cluster) findBinary(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("$MUSTER_LOCAL: %w; build it with make build", err)
 		}
 		return filepath.Abs(path)
+	}
+	if path, err := exec.LookPath(filepath.Join(filepath.Dir(self), binaryName)); err == nil && filepath.IsAbs(path) {
+		return path, nil // A release and "make build" put muster-bench and muster-local side by side.
 	}
 	var path string
 	err := c.steps.watch(ctx, "build "+binaryName, func(ctx context.Context, g *gauge) error {
