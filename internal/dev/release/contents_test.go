@@ -17,11 +17,16 @@ import (
 var parts = []*debug.Module{{Path: "github.com/google/go-cmp", Version: "v0.7.0"}, {Path: "golang.org/x/sync", Version: "v0.24.0"}, {Path: "std", Version: "1.26.8"}}
 
 func TestLicensesAreIncludedOnce(t *testing.T) {
-	text, err := source.licenses(t.Context(), parts)
+	version, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Version}}", parts[1].Path).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(text), "golang.org/x/sync v0.24.0\nstd 1.26.8\n\nCopyright 2009 The Go Authors") {
+	current := &debug.Module{Path: parts[1].Path, Version: strings.TrimSpace(string(version))}
+	text, err := source.licenses(t.Context(), []*debug.Module{parts[0], current, parts[2]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(text), "golang.org/x/sync "+current.Version+"\nstd 1.26.8\n\nCopyright 2009 The Go Authors") {
 		t.Errorf("Go's license does not list both modules that use it:\n%s", text)
 	}
 	if !strings.Contains(string(text), "github.com/google/go-cmp v0.7.0\n\nCopyright (c) 2017 The Go Authors") {

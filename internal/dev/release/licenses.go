@@ -2,6 +2,7 @@ package release
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,12 +42,16 @@ func (s Source) licenses(ctx context.Context, modules []*debug.Module) ([]byte, 
 	owners := map[string][]string{} // by text
 	var texts []string
 	for _, module := range modules {
-		files, err := legalFiles(dirs[module.Path])
+		dir := dirs[module.Path+"@"+module.Version]
+		if module.Path == "std" {
+			dir = dirs[goAuthors]
+		}
+		files, err := legalFiles(dir)
 		if err != nil {
 			return nil, err
 		}
 		if len(files) == 0 {
-			return nil, fmt.Errorf("module %s has no license in %s", module.Path, dirs[module.Path])
+			return nil, fmt.Errorf("module %s has no license in %s", module.Path, dir)
 		}
 		for _, file := range files {
 			content, err := os.ReadFile(file)
@@ -67,12 +72,12 @@ func (s Source) licenses(ctx context.Context, modules []*debug.Module) ([]byte, 
 	return out.Bytes(), nil
 }
 
-// moduleDirs maps each module path to the module's directory.
+// moduleDirs maps each module's PATH@VERSION, and goAuthors, to its directory. The version in a binary can differ from go.mod.
 func (s Source) moduleDirs(ctx context.Context, modules []*debug.Module) (map[string]string, error) {
-	args := []string{"list", "-m", "-f", "{{.Path}}\t{{.Dir}}", goAuthors}
+	args := []string{"list", "-m", "-f", "{{.Path}}\t{{.Version}}\t{{.Dir}}", goAuthors}
 	for _, module := range modules {
 		if module.Path != "std" {
-			args = append(args, module.Path)
+			args = append(args, module.Path+"@"+module.Version)
 		}
 	}
 	list := exec.CommandContext(ctx, "go", args...)
@@ -83,10 +88,10 @@ func (s Source) moduleDirs(ctx context.Context, modules []*debug.Module) (map[st
 	}
 	dirs := map[string]string{}
 	for line := range strings.Lines(string(out)) {
-		path, dir, _ := strings.Cut(strings.TrimSpace(line), "\t")
-		dirs[path] = dir
+		path, rest, _ := strings.Cut(strings.TrimSpace(line), "\t")
+		version, dir, _ := strings.Cut(rest, "\t")
+		dirs[path+"@"+version], dirs[path] = dir, cmp.Or(dirs[path], dir)
 	}
-	dirs["std"] = dirs[goAuthors]
 	return dirs, nil
 }
 
