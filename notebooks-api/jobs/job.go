@@ -55,6 +55,7 @@ type Job struct {
 	NeedsAction    bool              `json:"needsAction,omitempty" doc:"True if the job has failed, or has a problem that persists until a person fixes it."`
 	EffectiveQueue string            `json:"effectiveQueue,omitempty" doc:"The queue that the job is charged to: the queue that the job specifies, or else the namespace's queue."`
 	Requests       map[string]string `json:"requests,omitempty" doc:"The sum of the resource requests of the job's pods. For Spark, it covers only the pods that exist. muster.sh/gpu-memory is the total memory of GPU shares."`
+	PeakRequests   map[string]string `json:"peakRequests,omitempty" doc:"For Spark, the highest values of requests that this server has seen."`
 	Actions        []string          `json:"actions,omitempty" doc:"The actions that the job supports: any of suspend, retry, run, changeQueue, changePriority and reshape."`
 
 	PodStatuses []jobview.PodStatus `json:"podStatuses,omitempty" doc:"The statuses of up to 200 of the job's pods. Pods with a problem come first. Omitted in lists."`

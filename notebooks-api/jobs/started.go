@@ -43,7 +43,7 @@ func (s State) isStopped() bool { return s == Suspended || s.isTerminal() }
 // inherit copies the facts about deleted pods from an earlier version of the job. A resumed job waits in its queue again,
 // so it gets a new start time.
 func (j *Job) inherit(earlier *Job) {
-	j.OOMKilled = earlier.OOMKilled
+	j.OOMKilled, j.PeakRequests = earlier.OOMKilled, earlier.PeakRequests
 	if resumed := earlier.State.isStopped() && !j.State.isStopped(); !resumed {
 		j.Started, j.RequeuedSeconds, j.requeuedAt = earlier.Started, earlier.RequeuedSeconds, earlier.requeuedAt
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -122,4 +123,32 @@ func TestTheWaitsAfterTheFirstStartAreAddedUp(t *testing.T) {
 			t.Errorf("the job was queued again for %d s, want 240", job.RequeuedSeconds)
 		}
 	})
+}
+
+func TestTheRequestsOfASparkApplicationOutlastItsPods(t *testing.T) {
+	x := NewIndex()
+	put := func(version int, state string) {
+		x.put(jobview.Spark, parseObject(t, fmt.Sprintf(`{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication,
+metadata: {namespace: a, name: pi, uid: %s, resourceVersion: "%d"}, spec: {}, status: {applicationState: {state: %s}}}`,
+			startedJobID, version, state)))
+	}
+	put(1, "RUNNING")
+	var pods []*corev1.Pod
+	for _, name := range []string{"driver", "executor"} {
+		requests := corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2")}}
+		pods = append(pods, &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "a", Name: "pi-" + name, UID: types.UID(name), Labels: map[string]string{jobview.Spark.Label: "pi", "spark-role": name},
+			},
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: requests}}}, Status: corev1.PodStatus{Phase: corev1.PodRunning},
+		})
+		x.setPod(pods[len(pods)-1])
+	}
+	x.refresh()
+	for _, pod := range pods {
+		x.dropPod(pod)
+	}
+	if put(2, "COMPLETED"); x.get(startedJobID).job.PeakRequests["cpu"] != "4" {
+		t.Errorf("got %+v, want a peak of 4 CPUs", x.get(startedJobID).job)
+	}
 }

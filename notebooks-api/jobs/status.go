@@ -3,9 +3,12 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/internal/job/jobview"
@@ -23,6 +26,17 @@ func (j *Job) show(s *jobview.Status) {
 			j.Requests = map[string]string{}
 		}
 		j.Requests[string(name)] = amount.String()
+	}
+}
+
+// notePeak remembers the highest requests, which outlast the pods.
+func (j *Job) notePeak(requests corev1.ResourceList) {
+	for name, amount := range requests {
+		if peak, _ := resource.ParseQuantity(j.PeakRequests[string(name)]); amount.Cmp(peak) > 0 {
+			raised := map[string]string{}
+			maps.Copy(raised, j.PeakRequests) // Earlier records share the map.
+			raised[string(name)], j.PeakRequests = amount.String(), raised
+		}
 	}
 }
 
@@ -52,6 +66,9 @@ func (x *Index) compute(r *record) {
 	r.job.noteStart(s.Pods)
 	r.job.show(&s)
 	r.job.noteRequeue(time.Now())
+	if r.kind == jobview.Spark { // The object does not state the requests.
+		r.job.notePeak(s.Requests)
+	}
 	r.withPods = r.job.podDetail()
 	if r.wait = ""; s.State != jobview.Failed {
 		own := r.stored.Status(jobview.Observed{NamespaceQueue: seen.NamespaceQueue})

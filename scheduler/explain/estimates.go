@@ -201,7 +201,7 @@ func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p
 	}
 }
 
-// whyMissing omits estimate.NoEnd, for which the scheduler knows the exact cause.
+// whyMissing omits estimate.NoEnd, for which the scheduler knows the exact cause once it has planned the gang.
 var whyMissing = map[estimate.Missing]string{
 	estimate.NoRuntimes: fmt.Sprintf("Muster predicts undeclared runtimes only after %d jobs have ended", booking.MinBasis),
 	estimate.TooFarBack: fmt.Sprintf("Muster estimates the starts of at most the first %d waiting jobs", estimate.MaxWaiters),
@@ -213,6 +213,8 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 		return
 	}
 	switch found, isSimulated := s.of[r.Gang]; {
+	case found.Missing == estimate.NoEnd && r.Verdict.Code == gang.Behind:
+		start.WhyNoEstimate = "it waits for services, notebooks, VMs or windows that have no end"
 	case found.Missing != "":
 		start.WhyNoEstimate = whyMissing[found.Missing]
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.

@@ -21,6 +21,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/schedulerclient"
 )
 
 func TestJobsAreListed(t *testing.T) {
@@ -85,7 +86,7 @@ func TestProgressIsShownWhileAJobRuns(t *testing.T) {
 			t.Errorf("%s: the progress is %q", state, j.Progress)
 		}
 		s := j.Status(jobview.Observed{})
-		if row := jobRow(&j, &s, nil); row.Cells[5] != output.OrDash(want) {
+		if row := jobRow(&j, &s, schedulerclient.Estimate{}); row.Cells[5] != output.OrDash(want) {
 			t.Errorf("%s: the row is %q", state, row)
 		}
 		if line := workload.StatusLine(&j, &s); !strings.HasSuffix(line, "pods running"+strings.TrimSuffix(", "+want, ", ")) {

@@ -28,7 +28,7 @@ func TestAJobShowsTheLikelyStartOfItsOwnGang(t *testing.T) {
 	for i := range gangs {
 		starts.Add(&gangs[i])
 	}
-	row := jobRow(&j, new(j.Status(jobview.Observed{})), startOf(starts, &j, nil).Likely)
+	row := jobRow(&j, new(j.Status(jobview.Observed{})), startOf(starts, &j, nil))
 	if want := "; likely start " + output.LikelyStart(gangs[2].Start.Likely); !strings.HasSuffix(row.Cells[5], want) || row.Cells[5] == want {
 		t.Errorf("got %q, want a reason and %q", row.Cells[5], want)
 	}

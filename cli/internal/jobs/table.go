@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
@@ -44,16 +43,12 @@ func jobTable(ctx context.Context, c *apiclient.Cluster, withStarts bool) (*outp
 	l := &output.Table{
 		Summary: jobSummary(c, statuses), Headings: []string{"JOB", "QUEUE", "STATE", "PODS", output.AgeHeading, "PROGRESS OR REASON"},
 	}
-	whyNoStart := ""
 	for i := range jobs {
 		var start schedulerclient.Estimate
 		if withStarts && statuses[i].State == jobview.Queued {
 			start = startOf(starts(), &jobs[i], own[i])
 		}
-		l.Rows, whyNoStart = append(l.Rows, jobRow(&jobs[i], &statuses[i], start.Likely)), cmp.Or(whyNoStart, start.WhyNone)
-	}
-	if whyNoStart != "" {
-		l.Summary += " Some have no likely start: " + whyNoStart + "."
+		l.Rows = append(l.Rows, jobRow(&jobs[i], &statuses[i], start))
 	}
 	if c.Namespace == "" {
 		l.AddNamespaces(func(row int) string { return jobs[row].Object.GetNamespace() })
@@ -115,15 +110,17 @@ func jobSummary(c *apiclient.Cluster, jobs []jobview.Status) string {
 	return fmt.Sprintf("%d of %s %s running%s.", run, output.Count(len(jobs), "job"), verb, others)
 }
 
-// jobRow returns the row of a job. start can be nil.
-func jobRow(j *workload.Job, s *jobview.Status, start *explainv1.Likely) output.Row {
+// jobRow returns the row of a job.
+func jobRow(j *workload.Job, s *jobview.Status, start schedulerclient.Estimate) output.Row {
 	run := workload.PodCount(j, s)
 	if j.Ended || j.Kind.IsSchedule() {
 		run = "-"
 	}
 	text, color := j.Headline(s)
-	if start != nil {
-		text = strings.TrimSuffix(cmp.Or(text, "waiting"), ".") + "; likely start " + output.LikelyStart(start)
+	if reason := strings.TrimSuffix(cmp.Or(text, "waiting"), "."); start.Likely != nil {
+		text = reason + "; likely start " + output.LikelyStart(start.Likely)
+	} else if start.WhyNone != "" {
+		text = reason + "; start unknown: " + start.WhyNone
 	}
 	return output.Row{
 		Cells: []string{j.Name(), s.Queue, string(s.State), run, duration.HumanDuration(j.Age()), output.OrDash(text)}, Tone: color,

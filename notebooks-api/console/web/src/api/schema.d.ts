@@ -2735,6 +2735,10 @@ export interface components {
              *     ]
              */
             oomKilled?: string[] | null;
+            /** @description For Spark, the highest values of requests that this server has seen. */
+            peakRequests?: {
+                [key: string]: string;
+            };
             /** @description The statuses of up to 200 of the job's pods. Pods with a problem come first. Omitted in lists. */
             podStatuses?: components["schemas"]["PodStatus"][] | null;
             /**
