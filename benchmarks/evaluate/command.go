@@ -39,7 +39,7 @@ a CSV file with columns such as submit, start, end, gpus, cpus, memory, nodes, q
 NODES is the output of "kubectl get nodes -o yaml", or a count with resources. Repeat the flag for each kind of node.
 Without --queues, each queue or Slurm account of the history gets an equal share, and no job is evicted.`,
 		Example: `  sacct -a -X -P -S now-30days -o JobID,JobName,Account,User,Partition,Submit,Eligible,Start,End,Timelimit,AllocTRES > jobs.txt
-  muster-bench evaluate --jobs jobs.txt --nodes 16:cpu=64,memory=512Gi,gpu=8,partition=gpu --nodes 40:cpu=96,partition=cpu
+  muster-bench evaluate --jobs jobs.txt --nodes 16:cpu=64,memory=512Gi,gpu=8,partition=gpu --nodes 40:cpu=96,mem=1Ti,partition=cpu
   muster-bench evaluate --jobs jobs.csv --nodes nodes.yaml --queues queues.yaml --add-nodes 8`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c) },
 	}
@@ -84,6 +84,7 @@ func (o *options) sites() ([]*site, error) {
 	if failure == nil && (len(first.nodes) == 0 || len(other.nodes) == 0) {
 		failure = errors.New("the list of nodes is empty")
 	}
+	failure = cmp.Or(failure, first.checkAmounts(), other.checkAmounts())
 	if len(o.otherNodes)+len(o.addedNodes)+len(o.otherQueues) == 0 {
 		return []*site{first}, failure
 	}

@@ -94,7 +94,17 @@ func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {
 func TestANodeCanBeInSeveralPartitions(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,cpus,partition\n0,600,8,a\n0,600,8,b\n"},
 		"--nodes 1:cpu=8,partition=a,partition=b --nodes 1:cpu=8")
-	requireAll(t, text, "Muster 5.0 min")
+	requireAll(t, text, "Muster 5.0 min", "no job can use 1 node")
+}
+
+func TestJobsThatExceedTheirTimeLimitsEnd(t *testing.T) {
+	for _, duration := range []string{"3660", "7200"} {
+		row := "0," + duration + ",3600,8\n"
+		text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,time_limit,gpus\n" + row + row}, "--nodes 1:gpu=8 --reclaim")
+		if requireAll(t, text, "2 jobs"); strings.Contains(text, "evictions") || strings.Contains(text, "time limit") != (duration == "7200") {
+			t.Errorf("got %s", text)
+		}
+	}
 }
 
 func TestAJobFromBeforeTheExportedPeriodDoesNotDiluteTheUtilization(t *testing.T) {
@@ -112,6 +122,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"--nodes 99999:gpu=8":                  "from 1 to 20000 nodes",
 		"--nodes 1:gpu=eight":                  `invalid amount "gpu=eight"`,
 		"--nodes 1:disk=1":                     `unknown name "disk"`,
+		"--nodes 1:gpu=8 --nodes 1:cpu=8":      "only some nodes have an amount of cpu",
 		"--nodes 1:cpu=8":                      "no job can start",
 		"--nodes invalid.yaml":                 "has no Node",
 		"--nodes node.yaml --queues node.yaml": "has no Queue",

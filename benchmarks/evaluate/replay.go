@@ -32,7 +32,9 @@ type series struct {
 	// stuck counts the jobs that never start, and adjusted those that differ from the history.
 	stuck, adjusted trace.Tally
 	// undeclared holds the queues of the history that the file of queues lacks.
-	undeclared   []string
+	undeclared []string
+	// unreachable counts the nodes that are in no job's partition.
+	unreachable  int
 	evictions    int
 	lostGPUHours float64
 }
@@ -88,6 +90,7 @@ func replay(ctx context.Context, name string, h *trace.History, s *site, o core.
 		r.sim.RunUntil(r.sim.Now.Add(time.Hour), func(time.Duration) {})
 	}
 	r.countStuck()
+	r.unreachable = unreachableNodes(h, s, r.largest)
 	r.lostGPUHours = r.sim.Lost.Hours()
 	return r.series, context.Cause(ctx)
 }
@@ -147,6 +150,14 @@ func (r *replayer) queueOf(name string) string {
 // jobOf divides a job into equal pods.
 func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	j := &simulation.Job{Queue: r.queueOf(from.Queue), Runs: from.Runs, Declares: from.Declared, Application: from.Model, Pods: from.Pods}
+	// Muster evicts a job that exceeds its declared runtime, so such a job might never end. Slurm needs some time to stop a job.
+	const timeToStop = 2 * time.Minute
+	if over := j.Runs - j.Declares; j.Declares > 0 && over > timeToStop {
+		j.Declares = 0
+		r.adjusted.Add("the job ran longer than its time limit, so it declares no runtime", "")
+	} else if j.Declares > 0 && over > 0 {
+		j.Declares = j.Runs
+	}
 	if from.User != "" {
 		j.User = source.UserNamed(from.User)
 	}
@@ -196,4 +207,22 @@ func (r *replayer) countStuck() {
 		v := r.sim.Verdict(j)
 		r.stuck.Add(string(v.Cause()), v.Describe().Summary)
 	}
+}
+
+// unreachableNodes counts the nodes that are in no job's partition. known has a key for each partition of the nodes.
+func unreachableNodes(h *trace.History, s *site, known map[string]resource.Vector) (count int) {
+	used := map[string]bool{}
+	for i := range h.Jobs {
+		partition := h.Jobs[i].Partition
+		if _, isKnown := known[partition]; !isKnown || partition == "" {
+			return 0
+		}
+		used[partition] = true
+	}
+	for i := range s.nodes {
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.nodes[i].Labels)), func(partition string) bool { return used[partition] }) {
+			count++
+		}
+	}
+	return count
 }

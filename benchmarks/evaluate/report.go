@@ -52,7 +52,7 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 	jobs, u := comparableJobs(all), usageOf(h)
 	r := &report{
 		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " in " + formatWait(u.period), Resource: u.name(), Notes: h.Notes(),
-		Ignored: slices.Clone(ignored), All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
+		Ignored: ignored, All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
 	}
 	if !h.Began.IsZero() {
 		r.Extent += " from " + h.Began.Add(u.from).Format(time.DateOnly)
@@ -64,7 +64,7 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 		r.addSeries(s, u)
 	}
 	if len(h.Unused) > 0 {
-		r.Ignored = append(r.Ignored, "These columns of the file: "+strings.Join(h.Unused, ", ")+".")
+		r.Notes = append(r.Notes, "these columns are not read: "+list(h.Unused))
 	}
 	for _, note := range slices.Compact(slices.Sorted(slices.Values(omitted))) {
 		r.Notes = append(r.Notes, "the replay ignores "+note)
@@ -88,6 +88,10 @@ func (r *report) addSeries(s *series, u usage) {
 	if s.evictions > 0 {
 		row.Evictions = fmt.Sprintf("%d, with a loss of %.1f GPU hours", s.evictions, s.lostGPUHours)
 		r.Notes = append(r.Notes, s.name+": evictions: "+row.Evictions+"; to see the waits without them, add --reclaim=false")
+	}
+	if s.unreachable > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("%s: no job can use %s, which only change the shares of the queues: check their partition",
+			s.name, gang.Plural(s.unreachable, "node", "nodes")))
 	}
 	if len(s.undeclared) > 0 {
 		r.Notes = append(r.Notes, s.name+": these queues are not in the file of queues, and get the weight 1: "+list(s.undeclared))

@@ -62,6 +62,16 @@ func (s *site) total() (sum resource.Vector) {
 	return sum
 }
 
+// checkAmounts returns an error if only some nodes have CPUs or memory. The others could run no job that requests any.
+func (s *site) checkAmounts() error {
+	for _, name := range []string{resource.CPU, resource.Memory} {
+		if s.total().Get(name) > 0 && slices.ContainsFunc(s.nodes, func(n cluster.Node) bool { return n.Allocatable.Get(name) == 0 }) {
+			return fmt.Errorf("only some nodes have an amount of %s: give it to all nodes, or to none to ignore it", name)
+		}
+	}
+	return nil
+}
+
 var inlineNodes = regexp.MustCompile(`^(\d+)(?::(.*=.*))?$`)
 
 // addNodes adds the nodes that a flag's value describes: a file, COUNT:RESOURCES, or COUNT copies of the most common node with GPUs.

@@ -30,6 +30,7 @@ const (
 	partition
 	application
 	jobID
+	state
 )
 
 // columnNames lists the names of each column, in order of preference. Letter case, spaces and punctuation do not matter.
@@ -46,11 +47,12 @@ var columnNames = map[column][]string{
 	memory:           {"memory", "mem"},
 	tres:             {"AllocTRES", "ReqTRES"},
 	pods:             {"pods", "nodes", "NNodes", "AllocNodes", "num_nodes", "node_num"},
-	queue:            {"queue", "account", "team"},
+	queue:            {"queue", "account", "team", "project", "namespace"},
 	user:             {"user", "user_name"},
 	partition:        {"partition"},
 	application:      {"application", "model", "JobName"},
 	jobID:            {"JobID", "JobIDRaw"},
+	state:            {"state", "status"},
 }
 
 // header holds the position of each column of a table.
@@ -100,7 +102,7 @@ func (h *header) check() error {
 	case len(h.index) < 2: // A value such as gpu can look like a name.
 		return errors.New("no line names the columns: the file needs a header such as submit,start,end,gpus,queue")
 	case !h.has(gpus, tres) && ofGPUs >= 0:
-		return fmt.Errorf("the column %.40q is not read, so no job would have GPUs: name it gpus if it holds their number, "+
+		return fmt.Errorf("the column %.40q is not read, so no job would have GPUs: name it gpus if it holds each job's total, "+
 			"export AllocTRES instead, or remove it", unused[ofGPUs])
 	case !h.has(submit, eligible):
 		missing = "a column submit"

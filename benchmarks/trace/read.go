@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,8 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 type record struct {
 	Job
 	submit, start, end time.Time
+	// place names the row. key is equal for the rows of one job, or empty.
+	place, key string
 }
 
 // reader converts the rows of one table.
@@ -61,19 +64,35 @@ func Read(text []byte, o Options) (*History, error) {
 	if r.clock.dayFirst, err = r.isDayFirst(rows, o.DateOrder); err != nil {
 		return nil, err
 	}
-	var records []record
-	for row, err := range rows {
-		if err != nil {
-			return nil, err
-		}
-		if next, ok := r.read(row); ok {
-			records = append(records, next)
-		}
+	records, err := r.readAll(rows)
+	if err != nil {
+		return nil, err
 	}
 	if len(records) == 0 {
 		return nil, errors.New(strings.Join(append([]string{"the file has no jobs that can be replayed"}, r.history.Notes()...), "; "))
 	}
 	return &r.history, r.finish(records)
+}
+
+// readAll converts the rows. If overlapping exports have a job twice, the row with the later end counts.
+func (r *reader) readAll(rows iter.Seq2[row, error]) (records []record, err error) {
+	known := map[string]int{}
+	for row, err := range rows {
+		if err != nil {
+			return nil, err
+		}
+		next, ok := r.read(row)
+		switch i, isRepeated := known[next.key]; {
+		case !ok:
+		case isRepeated && next.key != "":
+			if r.history.Skipped.Add("another row has the same job", row.place); next.end.After(records[i].end) {
+				records[i] = next
+			}
+		default:
+			known[next.key], records = len(records), append(records, next)
+		}
+	}
+	return records, nil
 }
 
 // isDayFirst finds the order of day and month. It returns an error if the order matters, and no date shows it.
@@ -153,6 +172,9 @@ func (r *reader) read(from row) (record, bool) {
 	next := record{Job: Job{Queue: r.text(queue), User: r.text(user), Partition: r.text(partition), Model: r.text(application)}}
 	r.readTimes(&next)
 	r.readSize(&next.Job)
+	if next.place = from.place; r.text(jobID) != "" {
+		next.key = r.text(jobID) + " " + r.text(submit) // Slurm reuses IDs.
+	}
 	if r.problem.Reason != "" {
 		r.history.Skipped.Add(r.problem.Reason, from.place+r.problem.Example)
 	} else if r.guessedMinutes {
@@ -160,6 +182,8 @@ func (r *reader) read(from row) (record, bool) {
 	}
 	return next, r.problem.Reason == ""
 }
+
+var finalState = regexp.MustCompile(`(?i)complete|succe|finish|done|fail|cancel|kill|timeout`)
 
 func (r *reader) readTimes(j *record) {
 	at := func(c column) time.Time {
@@ -182,7 +206,7 @@ func (r *reader) readTimes(j *record) {
 	case j.submit.IsZero():
 		r.skip("the time of the submission is missing", "")
 	case r.has(start) && j.start.IsZero():
-		r.skip("the job has not started", "")
+		r.skip("the job has not started, or waits to restart", "")
 	case r.has(start) && j.start.Before(j.submit), hasInterval && j.end.Before(j.start):
 		r.skip("the submission, the start and the end are out of order", "")
 	case hasInterval:
@@ -192,6 +216,8 @@ func (r *reader) readTimes(j *record) {
 		j.end = cmp.Or(j.start, j.submit).Add(j.Runs)
 	case !r.has(start) || !r.has(end):
 		r.skip("the duration is missing", "")
+	case finalState.MatchString(r.text(state)):
+		r.skip("the job has ended, but its end is missing", "")
 	}
 }
 
@@ -213,13 +239,14 @@ func (r *reader) readSize(j *Job) {
 // finish sorts the jobs, and makes their times relative.
 func (r *reader) finish(records []record) error {
 	slices.SortStableFunc(records, func(a, b record) int { return a.submit.Compare(b.submit) })
-	first, last := records[0].submit, records[0].submit
-	for i := range records {
-		last = slices.MaxFunc([]time.Time{last, records[i].start, records[i].end}, time.Time.Compare)
+	lastOf := func(j record) time.Time {
+		return slices.MaxFunc([]time.Time{j.submit, j.start, j.end}, time.Time.Compare)
 	}
+	latest := slices.MaxFunc(records, func(a, b record) int { return lastOf(a).Compare(lastOf(b)) })
+	first, last := records[0].submit, lastOf(latest)
 	if last.Sub(first) > 2*maxSpan {
-		return fmt.Errorf("the times range from %s to %s: remove the rows with wrong dates",
-			first.UTC().Format(time.DateOnly), last.UTC().Format(time.DateOnly))
+		return fmt.Errorf("the times range from %s (%s) to %s (%s): remove the rows with wrong dates",
+			first.UTC().Format(time.DateOnly), records[0].place, last.UTC().Format(time.DateOnly), latest.place)
 	}
 	// Spreadsheets count days since 1900. Read as seconds, the years from 2009 to 2050 fall into this range.
 	if isInDays := first.Unix() > 40_000 && last.Unix() < 55_000; isInDays && !strings.HasSuffix(r.names[r.index[submit]], "_s") {

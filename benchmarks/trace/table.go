@@ -36,6 +36,9 @@ func readTable(text []byte) (header, iter.Seq2[row, error], error) {
 	for number, rest := 1, text; number <= maxTitleLines && len(rest) > 0; number++ {
 		var line []byte
 		line, rest, _ = bytes.Cut(rest, []byte("\n"))
+		if bytes.Contains(line, []byte("sacct ")) { // The command lists the columns too.
+			continue
+		}
 		if next, below, _ := bytes.Cut(rest, []byte("\n")); ruler.Match(next) {
 			cut := cutterOf(string(next))
 			h := headerOf(cut(string(line)))
@@ -157,7 +160,7 @@ type apiJob struct {
 	ID, Namespace, Name, User, Application, EffectiveQueue, State string
 	Created, Started, Finished, Deleted                           string
 	Pods, RequeuedSeconds                                         int
-	Requests                                                      map[string]string
+	Requests, PeakRequests                                        map[string]string
 }
 
 func (j *apiJob) cells() []string {
@@ -166,6 +169,9 @@ func (j *apiJob) cells() []string {
 		start = "" // After an eviction, its wait and its runtime are still unknown.
 	} else if err == nil {
 		start = at.Add(time.Duration(j.RequeuedSeconds) * time.Second).UTC().Format(time.RFC3339)
+	}
+	if len(j.PeakRequests) > 0 { // The number of pods at the peak is unknown.
+		j.Requests, j.Pods = j.PeakRequests, 0
 	}
 	for name, amount := range j.Requests {
 		if resource.IsGPU(name) {

@@ -49,9 +49,12 @@ func TestTheOutputOfSacctIsRead(t *testing.T) {
 			aligned += strings.Repeat(strings.Repeat("-", 70)+" ", 12) + "\n"
 		}
 	}
-	for name, text := range map[string]string{"parsable2": sacct, "parsable": strings.ReplaceAll(sacct, "\n", "|\n"), "aligned": aligned} {
+	for name, text := range map[string]string{
+		"parsable2": sacct, "parsable": strings.ReplaceAll(sacct, "\n", "|\n"), "aligned": aligned,
+		"below its command": "$ sacct -P -o JobID,Submit,Start,End,AllocTRES\n" + sacct,
+	} {
 		h := read(t, text, Options{})
-		if !slices.Equal(h.Jobs, want) || len(h.Skipped) != 2 || len(h.Adjusted) != 1 || !slices.Equal(h.Unused, []string{"State"}) {
+		if !slices.Equal(h.Jobs, want) || len(h.Skipped) != 2 || len(h.Adjusted) != 1 || h.Unused != nil {
 			t.Errorf("%s: got %+v", name, h)
 		}
 	}
@@ -62,13 +65,13 @@ func TestPagesOfTheHTTPAPIAreRead(t *testing.T) {
 		"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z","finished":"2030-01-31T08:03:00Z"}],"next":"x"}`
 	h := read(t, page+"\n"+page+`{"items":[{"namespace":"n","name":"waits","created":"2030-01-31T08:00:00Z"}]}`, Options{})
 	want := Job{GPUs: 4, Pods: 2, MilliCPU: 1500, Memory: 2 << 30, Runs: 2 * time.Minute, Waited: time.Minute, Queue: "nlp"}
-	if !slices.Equal(h.Jobs, []Job{want}) || !slices.Equal(h.Notes(), []string{"skipped 1 row: the job has not started (n/waits)"}) {
+	if !slices.Equal(h.Jobs, []Job{want}) || !slices.Equal(h.Notes(), []string{"skipped 1 row: the job has not started, or waits to restart (n/waits)"}) {
 		t.Errorf("got %+v", h)
 	}
 }
 
 func TestAWaitAfterAnEvictionIsNoRuntime(t *testing.T) {
-	const job = `"requests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z"`
+	const job = `"peakRequests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z"`
 	h := read(t, `{"items":[{`+job+`,"finished":"2030-01-31T08:10:00Z","requeuedSeconds":300},{`+job+`,"state":"Queued"}]}`, Options{})
 	if want := (Job{MilliCPU: 1000, Runs: 4 * time.Minute, Waited: 6 * time.Minute}); !slices.Equal(h.Jobs, []Job{want}) || len(h.Skipped) != 1 {
 		t.Errorf("got %+v", h)
@@ -89,6 +92,14 @@ func TestTheOdditiesOfRealExportsAreRead(t *testing.T) {
 	}
 	if notes := read(t, "submit,duration,GPU count\n1,1:30,1", Options{}).Notes(); len(notes) != 1 || !strings.Contains(notes[0], "minutes and seconds") {
 		t.Errorf("got %q", notes)
+	}
+}
+
+func TestOverlappingExportsCountEachJobOnce(t *testing.T) {
+	h := read(t, "JobID,submit,start,end,gpus,state\n1,0,0,,1,RUNNING\n2,5,5,,1,FAILED\n1,0,0,60,1,COMPLETED\n1,90,90,99,1,COMPLETED", Options{})
+	want := []Job{{GPUs: 1, Runs: time.Minute}, {At: 90 * time.Second, GPUs: 1, Runs: 9 * time.Second}}
+	if !slices.Equal(h.Jobs, want) || len(h.Skipped) != 2 {
+		t.Errorf("got %+v", h)
 	}
 }
 
@@ -164,7 +175,7 @@ func TestAFileThatCouldBeMisreadIsRefused(t *testing.T) {
 		head + "1,1,x":                                "skipped 1 row: gpus is not a number",
 		head + "01/02/2030 08:00,1,1":                 "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
 		head + "47000.25,1,1":                         "day numbers of a spreadsheet",
-		head + "1,1,1\n2030-01-31,1,1":                "remove the rows with wrong dates",
+		head + "1,1,1\n2030-01-31,1,1":                "to 2030-01-31 (line 3): remove the rows with wrong dates",
 		head + "1,1,1\n\"2,1,1\n3,1,1\n":              "line 3 has a quote that is not closed",
 		`{"items":[{"kind":"Job"}]}`:                  "use the responses of GET /v1/jobs",
 		"submit;duration;gpus\n1;1.200;1":             "duration is not a duration",
