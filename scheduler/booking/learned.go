@@ -2,11 +2,10 @@ package booking
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
-
-	"muster.sh/muster/scheduler/ordered"
 )
 
 // Runs is the persistent form of the latest runtimes of one class. The empty class stands for all gangs.
@@ -39,7 +38,7 @@ func (h *History) Learned(most int) []Runs {
 	slices.SortFunc(all, func(a, b known) int { return cmp.Or(cmp.Compare(a.at, b.at), a.compare(&b.Class)) })
 	all = all[max(len(all)-most, 0):]
 	out := make([]Runs, 0, len(h.used)+len(all)+1)
-	for _, namespace := range ordered.Keys(h.used) {
+	for _, namespace := range slices.Sorted(maps.Keys(h.used)) {
 		out = append(out, Runs{Class: Class{Namespace: namespace}, Used: slices.Clip(h.used[namespace])})
 	}
 	for _, k := range all {

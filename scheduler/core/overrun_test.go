@@ -110,7 +110,8 @@ func TestTheRuntimeOfAQueueIsNoForecast(t *testing.T) {
 	s.submit(onePod("runs", "long", 3, 2*time.Hour))
 	s.submit(onePod("booked", "long", 4, time.Hour))
 	w := s.submit(onePod("passes", "short", 1, 0))
-	if r, _ := s.Machine.Record(w.id()); r.Verdict.Code != gang.Running || len(r.Verdict.Describe().Evidence) > 0 {
+	s.wantMessage(w, "has a static share of 0 GPUs") // That must be the only note.
+	if r, _ := s.Machine.Record(w.id()); r.Verdict.Code != gang.Running || len(r.Verdict.Describe().Evidence) > 1 {
 		t.Errorf("got %s", r.Verdict)
 	}
 }
