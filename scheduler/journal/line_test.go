@@ -29,7 +29,7 @@ func (f *filled) fill(v reflect.Value, path string) {
 		v.SetInt(1<<62 + f.last) // more than a float64 can hold
 	case reflect.Uint64:
 		v.SetUint(1<<63 + uint64(f.last))
-	case reflect.Float64:
+	case reflect.Float32, reflect.Float64:
 		v.SetFloat(float64(f.last) / 3)
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
