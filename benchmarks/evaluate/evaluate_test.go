@@ -110,7 +110,14 @@ func TestJobsThatExceedTheirTimeLimitsEnd(t *testing.T) {
 func TestAJobFromBeforeTheExportedPeriodDoesNotDiluteTheUtilization(t *testing.T) {
 	const jobs = "submit,duration,gpus\n0,1003600,4\n996400,3600,4\n1000000,3600,4\n1003600,3600,4\n"
 	text, _ := evaluate(t, map[string]string{"jobs.csv": jobs}, "--nodes 1:gpu=8")
-	requireAll(t, text, "4 jobs in 60 min", "100 %")
+	requireAll(t, text, "4 jobs in 12 days", "100 %", "the utilization covers the last 60 min")
+}
+
+func TestRoundedTimesInAShortHistoryDoNotExceedTheCapacity(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,start,end,gpus\n0,0,10,8\n0,10,31,8\n0,30,60,8\n60,60,70,8\n"}, "--nodes 1:gpu=8")
+	if strings.Contains(text, "the real cluster was larger") {
+		t.Errorf("got %s", text)
+	}
 }
 
 func TestMistakesAreNamed(t *testing.T) {

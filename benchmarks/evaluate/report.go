@@ -51,11 +51,15 @@ var ignored = []string{
 func newReport(file string, h *trace.History, all []*series, omitted []string) *report {
 	jobs, u := comparableJobs(all), usageOf(h)
 	r := &report{
-		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " in " + formatWait(u.period), Resource: u.name(), Notes: h.Notes(),
+		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " in " + formatWait(u.from+u.period), Resource: u.name(),
+		Notes:   h.Notes(),
 		Ignored: ignored, All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
 	}
 	if !h.Began.IsZero() {
-		r.Extent += " from " + h.Began.Add(u.from).Format(time.DateOnly)
+		r.Extent += " from " + h.Began.Format(time.DateOnly)
+	}
+	if u.from > u.period/10 {
+		r.Notes = append(r.Notes, "the utilization covers the last "+formatWait(u.period)+", beginning with the first end of a job")
 	}
 	if !u.ofGPUs && all[0].gpus() > 0 {
 		r.Notes = append(r.Notes, "the nodes have GPUs, but no job requests any")
@@ -98,8 +102,8 @@ func (r *report) addSeries(s *series, u usage) {
 	}
 	r.Series = append(r.Series, row)
 	r.Notes = slices.Concat(r.Notes, s.adjusted.Lines(s.name+": adjusted %s", "job"), s.stuck.Lines(s.name+": %s cannot start", "job"))
-	const full = 101 // Rounded times can overlap a little.
-	if slices.Max(used.parts) > full {
+	overlap := 2 * float64(len(used.parts)) / u.period.Seconds() // Times are rounded to seconds.
+	if slices.Max(used.parts) > 101+100*overlap {
 		r.Notes = append(r.Notes, fmt.Sprintf("the observed jobs used up to %.0f %% of the %ss of --nodes: "+
 			"the real cluster was larger, or jobs were interrupted", slices.Max(used.parts), u.name()))
 	}

@@ -187,7 +187,8 @@ var finalState = regexp.MustCompile(`(?i)complete|succe|finish|done|fail|cancel|
 
 func (r *reader) readTimes(j *record) {
 	at := func(c column) time.Time {
-		return value(r, c, "a time such as 2030-01-31 12:00:00", func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
+		const want = "a time such as 2030-01-31 12:00:00, or set --time-zone for the name of a zone"
+		return value(r, c, want, func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
 	}
 	span := func(c column, unit time.Duration) time.Duration {
 		r.guessedMinutes = r.guessedMinutes || strings.Count(r.text(c), ":") == 1 && !r.has(jobID)

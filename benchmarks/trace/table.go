@@ -27,6 +27,8 @@ type row struct {
 // maxTitleLines limits the lines above the header.
 const maxTitleLines = 50
 
+const separators = ",;\t|"
+
 // readTable returns the header of a text and its other rows.
 func readTable(text []byte) (header, iter.Seq2[row, error], error) {
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
@@ -36,18 +38,15 @@ func readTable(text []byte) (header, iter.Seq2[row, error], error) {
 	for number, rest := 1, text; number <= maxTitleLines && len(rest) > 0; number++ {
 		var line []byte
 		line, rest, _ = bytes.Cut(rest, []byte("\n"))
-		if bytes.Contains(line, []byte("sacct ")) { // The command lists the columns too.
-			continue
-		}
 		if next, below, _ := bytes.Cut(rest, []byte("\n")); ruler.Match(next) {
 			cut := cutterOf(string(next))
 			h := headerOf(cut(string(line)))
 			return h, alignedRows(below, number+2, cut), h.check()
 		}
-		for _, comma := range ",;\t|" {
+		for _, comma := range separators {
 			names, _ := newCSV(line, comma).Read() // A line that is invalid with this separator has no names.
 			h := headerOf(names)
-			if h.hasDecimalComma = comma == ';'; h.check() == nil {
+			if h.hasDecimalComma = comma == ';'; h.check() == nil && !beginsWithHeader(rest) {
 				return h, csvRows(rest, number, comma, &h), nil
 			}
 			if len(h.index) > len(best.index) {
@@ -56,6 +55,14 @@ func readTable(text []byte) (header, iter.Seq2[row, error], error) {
 		}
 	}
 	return best, nil, best.check()
+}
+
+// beginsWithHeader reports whether the first line that is not blank names the columns. The line above it is then a title, such as
+// the command that lists the same columns.
+func beginsWithHeader(text []byte) bool {
+	line, _, _ := bytes.Cut(bytes.TrimSpace(text), []byte("\n"))
+	h := headerOf(strings.FieldsFunc(string(line), func(r rune) bool { return strings.ContainsRune(separators+" ", r) }))
+	return h.check() == nil
 }
 
 func newCSV(text []byte, comma rune) *csv.Reader {

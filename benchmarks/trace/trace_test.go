@@ -51,7 +51,9 @@ func TestTheOutputOfSacctIsRead(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"parsable2": sacct, "parsable": strings.ReplaceAll(sacct, "\n", "|\n"), "aligned": aligned,
-		"below its command": "$ sacct -P -o JobID,Submit,Start,End,AllocTRES\n" + sacct,
+		"below two lines of its command": "$ sacct -P \\\n  -o JobID,Submit,Start,End,AllocTRES\n\n" + sacct,
+		"aligned below its command":      "$ sacct -o JobID,Submit,Start,End,AllocTRES\n" + aligned,
+		"below its command":              "$ sacct -P -o JobID,Submit,Start,End,AllocTRES\n" + sacct,
 	} {
 		h := read(t, text, Options{})
 		if !slices.Equal(h.Jobs, want) || len(h.Skipped) != 2 || len(h.Adjusted) != 1 || h.Unused != nil {
@@ -191,6 +193,22 @@ func TestOptionsSettleTheOrderOfDatesAndTheTimeZone(t *testing.T) {
 	h := read(t, "submit,start,end,gpus\n01/03/2030 0:00,01/03/2030 0:00,01/04/2030 0:00,1", Options{"dmy", "Europe/Paris"})
 	if want := 31*day - time.Hour; h.Jobs[0].Runs != want {
 		t.Errorf("got %s, want %s", h.Jobs[0].Runs, want)
+	}
+}
+
+func TestTimesCanBeCompactOrNameTheirZone(t *testing.T) {
+	want := time.Date(2030, 1, 31, 11, 2, 39, 0, time.UTC)
+	for _, text := range []string{
+		"20300131120239", "20300131T110239Z", "2030-01-31 12:02:39 CET", "2030-01-31 11:02:39 GMT", "Thu Jan 31 12:02:39 CET 2030",
+		"2030-01-31 11:02:39 +0000",
+	} {
+		if h := read(t, "submit,duration,gpus\n"+text+",60,1", Options{TimeZone: "Europe/Paris"}); !h.Began.Equal(want) {
+			t.Errorf("%s: got %s", text, h.Began)
+		}
+	}
+	h := read(t, "submit,duration,gpus\n2030-01-31 12:00,60,1\n2030-01-31 12:00 EST,60,1", Options{TimeZone: "Europe/Paris"})
+	if len(h.Jobs) != 1 || !strings.Contains(h.Notes()[0], "--time-zone") {
+		t.Errorf("with another zone, got %+v", h)
 	}
 }
 

@@ -140,13 +140,13 @@ var timeLayouts = func() (all []string) {
 	dates := []string{"2006-1-2", "2006/1/2", "2006.1.2", "2 Jan 2006", "2-Jan-2006", "2-Jan-06", "Jan 2, 2006", "January 2, 2006"}
 	for _, date := range dates {
 		for _, clock := range []string{"T15:04:05", " 15:04:05", "T15:04", " 15:04", " 3:04:05 PM", " 3:04 PM"} {
-			for _, zone := range []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " UTC"} {
+			for _, zone := range []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " MST"} {
 				all = append(all, date+clock+zone)
 			}
 		}
 		all = append(all, date)
 	}
-	return append(all, time.ANSIC, time.RFC1123Z)
+	return append(all, time.ANSIC, time.UnixDate, time.RFC1123, time.RFC1123Z, "20060102150405", "20060102T150405", "20060102T150405Z07")
 }()
 
 // clock parses the times of one file.
@@ -175,19 +175,22 @@ func (c *clock) parse(h *header, text string) (time.Time, error) {
 	}
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	for i := -1; i < len(timeLayouts); i++ {
-		layout, zone := c.layout, c.zone
+		layout := c.layout
 		if i >= 0 {
 			layout = timeLayouts[i]
 		}
-		if strings.HasSuffix(layout, "UTC") {
-			zone = time.UTC
-		}
-		if t, err := time.ParseInLocation(layout, text, zone); err == nil {
+		if t, err := time.ParseInLocation(layout, text, c.zone); err == nil && !c.hasUnknownZone(t) {
 			c.layout = layout
 			return t, nil
 		}
 	}
 	return time.Time{}, errInvalid
+}
+
+// hasUnknownZone reports whether a time names a zone that is neither universal nor the clock's. Package time takes it for UTC.
+func (c *clock) hasUnknownZone(t time.Time) bool {
+	name, _ := t.Zone()
+	return t.Location() != c.zone && !slices.Contains([]string{"", "UTC", "GMT"}, name)
 }
 
 // notBefore chooses the second occurrence of a local time in the hour that the end of daylight saving time repeats, if the first is
