@@ -178,11 +178,15 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 			g.usedInVain = m.queues.Used(g.queueName())
 		}
 		m.probe(g)
-		g.foundNoVictims = true
 		until = m.budgetsHoldUntil(g.blockedSince)
 		if next := m.nextLate(g); !until.After(m.now) || !next.IsZero() && next.Before(until) {
 			until = next
 		}
+		// The next search has the share of the pool. Equal gangs search in turn, so their pauses would add up.
+		if !g.foundNoVictims && confinementOf(g, &m.tolerances, q.Request.Wants) != nil {
+			until = m.now.Add(max(m.searchTook, time.Millisecond))
+		}
+		g.foundNoVictims = true
 	}
 	if g.growth > 0 {
 		g.growOtherMembers()

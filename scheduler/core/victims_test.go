@@ -201,6 +201,21 @@ func TestAGangReclaimsSoonAfterItsQueueHasLeftAnotherPool(t *testing.T) {
 	s.want(0, 0, 0, 1)
 }
 
+func TestGangsReclaimTheShareOfAPoolTogether(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 8, 8)
+	s.queues(queue.Spec{Name: "backlog", Weight: 1, Backfill: true}, queue.Spec{Name: "owner", Weight: 1, Backfill: true})
+	shape := onNodes(withGPUs(1, 2), "n0")
+	for i := range 4 {
+		s.submit(workload{name: fmt.Sprint("backlog", i), queue: "backlog", minimum: 1, replicas: 1, shape: shape})
+	}
+	for i := range 2 {
+		s.add(workload{name: fmt.Sprint("owner", i), queue: "owner", minimum: 1, replicas: 1, shape: shape})
+	}
+	s.run(1500 * time.Millisecond)
+	s.wantEvictions(2)
+}
+
 // w000 reclaims from w003. w002 then evicts w000, and also counts on the notices that w003 has caused. w003 starts in the freed
 // capacity instead, which withdraws these notices.
 func TestEvictionsEndIfAPreemptorKeepsLosingItsPlan(t *testing.T) {
