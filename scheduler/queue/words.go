@@ -160,7 +160,7 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences []string) {
 	t.update()
 	n := t.nodes[queue]
-	if n == nil || n.NotReclaimable {
+	if n == nil || !n.hasReclaimers() {
 		return nil
 	}
 	n.forShares(charge).Each(func(name string, _ int64) {
@@ -171,4 +171,9 @@ func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences [
 		}
 	})
 	return sentences
+}
+
+// hasReclaimers reports whether another queue may reclaim from a queue. An ancestor that is not reclaimable stops only the queues outside it.
+func (n *node) hasReclaimers() bool {
+	return n.parent != nil && !n.NotReclaimable && (len(n.parent.children) > 1 || n.parent.hasReclaimers())
 }

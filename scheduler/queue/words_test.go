@@ -44,3 +44,14 @@ func TestRefusalNamesResourceQueueAndFix(t *testing.T) {
 		}
 	}
 }
+
+func TestExcessIsDescribedOnlyIfAQueueCanReclaimIt(t *testing.T) {
+	tr := tree(queue.Spec{Name: "lab", Weight: 1, Deserved: limit(1), NotReclaimable: true}, queue.Spec{Name: "a", Parent: "lab", Weight: 1})
+	tr.Charge("job", "a", whole(4))
+	if got := tr.DescribeExcess("a", cores(4)); got != nil {
+		t.Errorf("without a sibling, got %q", got)
+	}
+	if tr.Set(queue.Spec{Name: "b", Parent: "lab", Weight: 1}); tr.DescribeExcess("a", cores(4)) == nil {
+		t.Error("a sibling can reclaim, but there is no warning")
+	}
+}
