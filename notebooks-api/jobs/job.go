@@ -40,7 +40,7 @@ type Job struct {
 	Deleted   time.Time `json:"deleted,omitzero" doc:"The time at which the job's object was deleted. Deleted jobs are returned only with gone=true."`
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The ID of the job that this job retries."`
 
-	RequeuedSeconds int `json:"requeuedSeconds,omitempty" doc:"How long the job was queued again after it had started, as after an eviction. It omits the current wait, and waits before this server started."`
+	RequeuedSeconds int `json:"requeuedSeconds,omitempty" doc:"How long the job was queued again after it had started, as after an eviction or between the tasks of an array. It omits the current wait, and waits before this server started."`
 	// requeuedAt is the beginning of the current wait after a start, or zero.
 	requeuedAt time.Time
 
@@ -67,7 +67,7 @@ type Job struct {
 	Changes []JobChange `json:"changes,omitempty" doc:"The changes that users made to the job through this API. Omitted in lists."`
 
 	LikelyStart   *explainv1.Likely `json:"likelyStart,omitempty" doc:"The likely start of a queued job. Set only in lists with starts=true, if the scheduler has an estimate and responds in time."`
-	WhyNoEstimate string            `json:"whyNoEstimate,omitempty" doc:"What is missing for likelyStart, if that is known."`
+	WhyNoEstimate string            `json:"whyNoEstimate,omitempty" doc:"The reason why likelyStart is not set, if it is known."`
 
 	Forecast *Forecast `json:"forecast,omitempty" doc:"The scheduler's start forecast at the time of the submission or dry run."`
 	Replaced string    `json:"replaced,omitempty" doc:"The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission."`
@@ -101,7 +101,7 @@ type Forecast struct {
 
 	Estimate *explainv1.Start `json:"estimate,omitempty" doc:"The estimated start of a job that would wait, in likely, supposed or by. Omitted if the runtimes of other jobs allow no estimate."`
 
-	WhyNoEstimate string `json:"whyNoEstimate,omitempty" doc:"What is missing for an estimate, if that is known."`
+	WhyNoEstimate string `json:"whyNoEstimate,omitempty" doc:"The reason why there is no estimate, if it is known."`
 }
 
 // State is the lifecycle state of a job. The set of states is fixed.

@@ -188,32 +188,32 @@ func (a *API) listJobs(ctx context.Context, r *ListRequest) (*List, error) {
 	}
 	jobs, list.Body.Next = o.firstPage(jobs, from, r.Limit)
 	list.Body.Items = make([]Job, len(jobs))
+	starts := sync.OnceValue(func() schedulerclient.Starts { return a.scheduler.Starts(ctx, r.Namespace) }) // The scheduler checks access.
 	for i, j := range jobs {
 		if j.record == nil {
 			list.Body.Items[i] = *j.job
-		} else if list.Body.Items[i], err = a.view(ctx, j.record); err != nil {
+			continue
+		}
+		view, pods, err := a.viewWithPods(ctx, j.record)
+		if err != nil {
 			return nil, err
 		}
-	}
-	if r.Starts {
-		a.addStarts(ctx, r.Namespace, list.Body.Items, jobs)
+		if r.Starts && view.State == Queued && a.scheduler != nil {
+			view.showStart(starts(), pods)
+		}
+		list.Body.Items[i] = view
 	}
 	return list, a.addLastRuns(ctx, list.Body.Items)
 }
 
-// addStarts adds the likely starts to the views of the queued jobs. The scheduler checks the caller's permissions.
-func (a *API) addStarts(ctx context.Context, namespace string, views []Job, jobs []listed) {
-	starts := sync.OnceValue(func() schedulerclient.Starts { return a.scheduler.Starts(ctx, namespace) })
-	for i, j := range jobs {
-		if view := &views[i]; j.record != nil && view.State == Queued && a.scheduler != nil {
-			var pods []string
-			for _, pod := range a.index.status(j.record).Pods {
-				pods = append(pods, pod.Name)
-			}
-			start := starts().Of(view.Namespace, view.Kind+"/"+view.Name, pods)
-			view.LikelyStart, view.WhyNoEstimate = start.Likely, start.WhyNone
-		}
+// showStart sets the likely start of a queued job.
+func (j *Job) showStart(starts schedulerclient.Starts, pods []jobview.PodStatus) {
+	names := make([]string, len(pods))
+	for i := range pods {
+		names[i] = pods[i].Name
 	}
+	start := starts.Of(j.Namespace, j.Kind+"/"+j.Name, names)
+	j.LikelyStart, j.WhyNoEstimate = start.Likely, start.WhyNone
 }
 
 // scope is a job kind in a namespace, the unit in which access to jobs is checked.

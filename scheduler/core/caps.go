@@ -100,9 +100,12 @@ func capVerdict(r *queue.Refusal, queueName string) gang.Verdict {
 }
 
 // describeSecondCap names the limit per user that a gang exceeds in addition to a limit on running gangs.
-func (g *group) describeSecondCap() []string {
+func (g *group) describeSecondCap(first *queue.Refusal) []string {
+	if first.Part != queue.Running {
+		return nil
+	}
 	r := g.queues.CheckCaps(g.queueEntry(), queue.Demand{All: g.queues.Request(g.decl.ID), User: g.user()}, time.Time{})
-	if r == nil || g.overCap().Part != queue.Running {
+	if r == nil {
 		return nil
 	}
 	return append([]string{"It is also " + r.Words().Summary + "."}, r.Words().Evidence...)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	v1 "muster.sh/muster/api/explain/v1"
@@ -134,8 +135,9 @@ func (a *API) Gangs(r *http.Request) (*v1.GangList, error) {
 		return nil, err
 	}
 	selected := core.Selection{Queue: q.Get("queue"), Namespace: q.Get("namespace"), Code: gang.Code(q.Get("verdict"))}
+	starts := sync.OnceValue(func() *Starts { return a.Estimates.Current(r.Context()) })
 	if text := q.Get("estimated"); text == "true" {
-		selected.Includes = a.Estimates.Current(r.Context()).has
+		selected.Includes = starts().has
 	} else if text != "" {
 		return nil, invalid("estimated=%.20s is not supported; use estimated=true, or omit the parameter", text)
 	}
@@ -156,15 +158,15 @@ func (a *API) Gangs(r *http.Request) (*v1.GangList, error) {
 		records = records[:q.limit]
 		list.Continue = token(string(records[q.limit-1].Gang))
 	}
-	list.Items = append(list.Items, a.gangsOf(r.Context(), records...)...)
+	list.Items = append(list.Items, a.gangsOf(starts, records...)...)
 	return list, nil
 }
 
 // gangsOf converts records, and adds the likely starts of the waiting gangs.
-func (a *API) gangsOf(ctx context.Context, records ...core.Record) []v1.Gang {
+func (a *API) gangsOf(current func() *Starts, records ...core.Record) []v1.Gang {
 	var starts *Starts
 	if slices.ContainsFunc(records, func(r core.Record) bool { return r.Start != nil && core.AwaitsTurn(r.Verdict.Code) }) {
-		starts = a.Estimates.Current(ctx)
+		starts = current()
 	}
 	gangs := make([]v1.Gang, len(records))
 	for i := range records {

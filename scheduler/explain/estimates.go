@@ -196,13 +196,13 @@ func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p
 		p.Estimate, p.WhyNoEstimate = &v1.Start{Likely: likelyOf(found, e.Now(), time.Time{})}, ""
 	case found.Missing == "":
 		p.Estimate.Likely = likelyOf(found, e.Now(), time.Time{})
-	case p.Estimate == nil && whyMissing[found.Missing] != "":
+	case p.Estimate == nil && found.Missing != estimate.NoEnd: // The scheduler has planned the gang, and knows the exact cause.
 		p.WhyNoEstimate = whyMissing[found.Missing]
 	}
 }
 
-// whyMissing omits estimate.NoEnd, for which the scheduler knows the exact cause once it has planned the gang.
 var whyMissing = map[estimate.Missing]string{
+	estimate.NoEnd:      "it waits for services, notebooks, VMs or windows that have no end",
 	estimate.NoRuntimes: fmt.Sprintf("Muster predicts undeclared runtimes only after %d jobs have ended", booking.MinBasis),
 	estimate.TooFarBack: fmt.Sprintf("Muster estimates the starts of at most the first %d waiting jobs", estimate.MaxWaiters),
 }
@@ -213,8 +213,7 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 		return
 	}
 	switch found, isSimulated := s.of[r.Gang]; {
-	case found.Missing == estimate.NoEnd && r.Verdict.Code == gang.Behind:
-		start.WhyNoEstimate = "it waits for services, notebooks, VMs or windows that have no end"
+	case found.Missing == estimate.NoEnd && r.Verdict.Code != gang.Behind: // The verdict names the exact cause.
 	case found.Missing != "":
 		start.WhyNoEstimate = whyMissing[found.Missing]
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.

@@ -28,7 +28,7 @@ func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := a.gangsOf(r.Context(), *record)[0]
+	g := a.gangsOf(func() *Starts { return a.Estimates.Current(r.Context()) }, *record)[0]
 	if a.PrePull != nil {
 		g.PrePull = a.PrePull(record.Gang)
 	}

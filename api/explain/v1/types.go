@@ -249,7 +249,7 @@ type Start struct {
 	By time.Time `json:"by,omitzero"`
 	// Likely is the likely start, from declared and learned runtimes. The first 1,000 waiting gangs have it, also in lists.
 	Likely *Likely `json:"likely,omitempty"`
-	// WhyNoEstimate names what is missing for Likely, if Unknown does not.
+	// WhyNoEstimate is the reason why Likely is not set, if Unknown does not give it.
 	WhyNoEstimate string `json:"whyNoEstimate,omitempty"`
 	// Steps lists, in order, the steps that lead to the start. It is set only for the gang at the head of the queue,
 	// and only in responses for a single gang.

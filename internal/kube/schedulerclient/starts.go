@@ -15,7 +15,7 @@ const startsTimeout = 3 * time.Second
 // Starts holds the likely starts of waiting gangs, under each name that can refer to them.
 type Starts map[gangName]Estimate
 
-// Estimate is a likely start, or what is missing for one. Both can be empty.
+// Estimate is a likely start, or the reason why there is none. Both can be empty.
 type Estimate struct {
 	Likely  *explainv1.Likely
 	WhyNone string

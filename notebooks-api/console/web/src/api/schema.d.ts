@@ -2768,7 +2768,7 @@ export interface components {
             };
             /**
              * Format: int64
-             * @description How long the job was queued again after it had started, as after an eviction. It omits the current wait, and waits before this server started.
+             * @description How long the job was queued again after it had started, as after an eviction or between the tasks of an array. It omits the current wait, and waits before this server started.
              */
             requeuedSeconds?: number;
             /** @description The ID of the job that this job retries. */
@@ -2793,7 +2793,7 @@ export interface components {
             waits?: components["schemas"]["JobWait"][] | null;
             /** @description Warnings about manifest fields that were corrected or have no effect, and about data that is currently unavailable. */
             warnings?: string[] | null;
-            /** @description What is missing for likelyStart, if that is known. */
+            /** @description The reason why likelyStart is not set, if it is known. */
             whyNoEstimate?: string;
         };
         JobChange: {
@@ -4470,7 +4470,7 @@ export interface components {
             verdict?: components["schemas"]["Verdict"];
             /** @description Probable mistakes in a job that would start. */
             warnings?: string[] | null;
-            /** @description What is missing for an estimate, if that is known. */
+            /** @description The reason why there is no estimate, if it is known. */
             whyNoEstimate?: string;
         };
         StartPlan: {
