@@ -2,9 +2,6 @@ package contender
 
 import (
 	"context"
-	"os"
-	"os/exec"
-	"path/filepath"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -20,10 +17,7 @@ const Muster = "muster"
 // muster returns this repository's scheduler. Gangs are declared as Volcano PodGroups.
 func muster() Contender {
 	spec := localcluster.MusterScheduler()
-	if self, err := os.Executable(); err == nil {
-		// "make build" puts the scheduler's own binary here. Otherwise, the cluster runs the subcommand of muster-local.
-		spec.Standalone, _ = exec.LookPath(filepath.Join(filepath.Dir(self), spec.Program))
-	}
+	spec.Standalone = localcluster.BesideSelf(spec.Program) // Without it, the cluster runs the subcommand of muster-local.
 	return Contender{
 		Name: Muster, About: "Muster built from this checkout, with default settings",
 		Components: []string{spec.Name}, Users: []string{spec.User}, SchedulerName: "muster", Spark: true, Loop: true, Runtimes: true,

@@ -34,8 +34,8 @@ func (c *Cluster) findBinary(ctx context.Context) (string, error) {
 		}
 		return filepath.Abs(path)
 	}
-	if path, err := exec.LookPath(filepath.Join(filepath.Dir(self), binaryName)); err == nil && filepath.IsAbs(path) {
-		return path, nil // A release and "make build" put muster-bench and muster-local side by side.
+	if path := BesideSelf(binaryName); path != "" {
+		return path, nil
 	}
 	var path string
 	err := c.steps.watch(ctx, "build "+binaryName, func(ctx context.Context, g *gauge) error {
@@ -44,6 +44,16 @@ func (c *Cluster) findBinary(ctx context.Context) (string, error) {
 		return err
 	})
 	return path, err
+}
+
+// BesideSelf returns the path of a binary in the directory of the running binary, or "". A release and "make build" put them there.
+func BesideSelf(name string) string {
+	self, err := os.Executable()
+	if err != nil {
+		return ""
+	}
+	path, _ := exec.LookPath(filepath.Join(filepath.Dir(self), name)) // The path is empty if the binary is missing.
+	return path
 }
 
 // buildBinary builds muster-local into the user's cache directory, from the module that contains the working directory.
