@@ -11,6 +11,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -130,15 +131,18 @@ func (o *options) run(c *cobra.Command) error {
 	for i, s := range sites {
 		name := []string{"Muster", "Alternative"}[i]
 		bar := newProgressBar(c.ErrOrStderr(), name, len(h.Jobs))
-		result, err := replay(c.Context(), name, h, s, scheduler, bar.set)
+		result, err := replay(c.Context(), name, h, s, sites[0], scheduler, bar.set)
 		if bar.end(); err != nil {
 			return err
+		}
+		if !slices.ContainsFunc(result.waits, func(wait time.Duration) bool { return wait != notStarted }) {
+			return fmt.Errorf("no job can start in the run %s: %s", name, strings.Join(result.stuck.Lines("%s", "job"), "; "))
 		}
 		all, notes = append(all, result), append(notes, s.notes...)
 	}
 	r := newReport(filepath.Base(o.jobs), h, all, notes)
 	if r.All.Jobs == 0 {
-		return fmt.Errorf("no job can start on these nodes and queues: %s", strings.Join(r.Notes, "; "))
+		return errors.New("no job can start in both runs: evaluate each configuration by itself")
 	}
 	var html bytes.Buffer
 	if err := cmp.Or(r.addPlots(usageOf(h), all), r.writeText(c.OutOrStdout())); err != nil {

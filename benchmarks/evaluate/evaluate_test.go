@@ -1,9 +1,16 @@
 package evaluate
 
 import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
 	"os"
 	"strings"
 	"testing"
+	"time"
+
+	"muster.sh/muster/benchmarks/simulation"
+	"muster.sh/muster/benchmarks/trace"
 )
 
 // evaluate runs the command in a directory with the given files. It returns the output with single spaces, and the page.
@@ -114,9 +121,31 @@ func TestAJobFromBeforeTheExportedPeriodDoesNotDiluteTheUtilization(t *testing.T
 }
 
 func TestRoundedTimesInAShortHistoryDoNotExceedTheCapacity(t *testing.T) {
-	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,start,end,gpus\n0,0,10,8\n0,10,31,8\n0,30,60,8\n60,60,70,8\n"}, "--nodes 1:gpu=8")
+	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,start,end,gpus\n0,0,10,8\n0,12,31,8\n0,30,60,8\n60,60,70,8\n"}, "--nodes 1:gpu=8")
 	if strings.Contains(text, "the real cluster was larger") {
 		t.Errorf("got %s", text)
+	}
+}
+
+func TestMoreNodesNeverKeepAJobFromStarting(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	nodes := func() string { return fmt.Sprintf("%d:gpu=%d", 1+random.IntN(4), 1<<random.IntN(4)) }
+	for range 100 {
+		first, other := &site{}, &site{}
+		a, b, c := nodes(), nodes(), nodes()
+		if err := cmp.Or(first.addNodes(a), first.addNodes(b), other.addNodes(a), other.addNodes(b), other.addNodes(c)); err != nil {
+			t.Fatal(err)
+		}
+		h := &trace.History{}
+		for gpus := int64(1); gpus <= newSeries("", first).gpus(); gpus *= 2 {
+			h.Jobs = append(h.Jobs, trace.Job{GPUs: int(gpus), Runs: time.Minute})
+		}
+		for _, s := range []*site{first, other} {
+			got, err := replay(t.Context(), "", h, s, first, simulation.Options(), func(int) {})
+			if err != nil || len(got.stuck)+len(got.adjusted) > 0 {
+				t.Fatalf("on %s and %s, and then %s: got %+v and %v", a, b, c, got, err)
+			}
+		}
 	}
 }
 

@@ -29,6 +29,8 @@ type series struct {
 	total resource.Vector
 	gpu   string
 	nodes int
+	// copies is site.copies.
+	copies []string
 	// stuck counts the jobs that never start, and adjusted those that differ from the history.
 	stuck, adjusted trace.Tally
 	// undeclared holds the queues of the history that the file of queues lacks.
@@ -57,8 +59,8 @@ func observed(h *trace.History, s *site) *series {
 type replayer struct {
 	*series
 	sim *simulation.Simulation
-	// largest holds the largest amounts of a node in each partition, and under "" in the whole cluster.
-	largest map[string]resource.Vector
+	// own holds the site's nodes. first holds the nodes of the first site, by which all replays divide the jobs into pods.
+	own, first partitions
 	// isLeaf covers the queues that the site declares, and added holds those that only the history names.
 	isLeaf, added map[string]bool
 	// open holds the index of each job that has been submitted and has not ended.
@@ -67,8 +69,9 @@ type replayer struct {
 
 // replay submits each job at its original time, and runs until no job is left that can start. It calls progress with the number of
 // jobs that have ended.
-func replay(ctx context.Context, name string, h *trace.History, s *site, o core.Options, progress func(ended int)) (*series, error) {
+func replay(ctx context.Context, name string, h *trace.History, s, first *site, o core.Options, progress func(int)) (*series, error) {
 	r := newReplayer(name, s, o)
+	r.first, r.copies = partitionsOf(first), s.copies
 	r.waits = slices.Repeat([]time.Duration{notStarted}, len(h.Jobs))
 	ended := 0
 	r.sim.Restarts = func(*simulation.Job) { r.evictions++ }
@@ -90,7 +93,7 @@ func replay(ctx context.Context, name string, h *trace.History, s *site, o core.
 		r.sim.RunUntil(r.sim.Now.Add(time.Hour), func(time.Duration) {})
 	}
 	r.countStuck()
-	r.unreachable = unreachableNodes(h, s, r.largest)
+	r.unreachable = unreachableNodes(h, s, r.own)
 	r.lostGPUHours = r.sim.Lost.Hours()
 	return r.series, context.Cause(ctx)
 }
@@ -105,14 +108,11 @@ func (r *replayer) runUntil(ctx context.Context, end time.Time) {
 func newReplayer(name string, s *site, o core.Options) *replayer {
 	r := &replayer{
 		series: newSeries(name, s), sim: simulation.New(0, o, 0),
-		largest: map[string]resource.Vector{}, isLeaf: map[string]bool{}, added: map[string]bool{}, open: map[*simulation.Job]int{},
+		own: partitionsOf(s), isLeaf: map[string]bool{}, added: map[string]bool{}, open: map[*simulation.Job]int{},
 	}
 	for i, n := range s.nodes {
 		n.Name, n.Ready = simulation.NodeName(i), true
 		r.sim.Tell(core.NodeSet{Node: n})
-		for _, partition := range append(slices.Collect(maps.Keys(n.Labels)), "") {
-			r.largest[partition] = r.largest[partition].Max(n.Allocatable)
-		}
 	}
 	for i := range s.queues {
 		r.isLeaf[s.queues[i].Name] = true
@@ -161,12 +161,10 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	if from.User != "" {
 		j.User = source.UserNamed(from.User)
 	}
-	node, isKnown := r.largest[from.Partition]
-	switch {
+	switch _, isKnown := r.own[from.Partition]; {
 	case isKnown && from.Partition != "":
 		j.Affinity = gang.Term{{Key: from.Partition, Operator: gang.In, Values: []string{inPartition}}}
 	case !isKnown:
-		node = r.largest[""]
 		r.adjusted.Add("no node is in the partition, so the job can use every node", fmt.Sprintf("%.63s", from.Partition))
 	}
 	all := resource.Vector{}.With(r.gpu, resource.FromWhole(r.gpu, int64(from.GPUs)))
@@ -178,11 +176,7 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 		}
 	}
 	if j.Pods == 0 {
-		all.Each(func(name string, amount int64) {
-			if most := node.Get(name); most > 0 {
-				j.Pods = max(j.Pods, int(divideUp(amount, most)))
-			}
-		})
+		j.Pods = int(r.countPods(all, from.Partition))
 	}
 	// A job with more pods than the cluster has never starts, however many they are.
 	j.Pods = int(min(max(int64(j.Pods), 1), r.total.Pods+1, maxPodsOfJob))
@@ -190,15 +184,27 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	if j.GPUs = int(divideUp(int64(from.GPUs), pods)); j.GPUs*j.Pods > from.GPUs {
 		r.adjusted.Add("the job gets more GPUs, so that all its pods have the same size", "")
 	}
-	j.Request = resource.Vector{MilliCPU: all.MilliCPU / pods, Memory: all.Memory / pods, Pods: 1}.
-		With(r.gpu, resource.FromWhole(r.gpu, int64(j.GPUs)))
+	j.Request = podOf(all, r.gpu, pods)
 	return j
+}
+
+// countPods returns the number of pods of a job that states none: the first split that fits the nodes, if there is one.
+func (r *replayer) countPods(job resource.Vector, partition string) int64 {
+	firstThatFits := func(kinds []nodeKind, choices []int64) int64 {
+		fitsNodes := func(pods int64) bool { return fits(kinds, podOf(job, r.gpu, pods), pods) }
+		return choices[max(slices.IndexFunc(choices, fitsNodes), 0)]
+	}
+	first, own := r.first.kindsFor(partition), r.own.kindsFor(partition)
+	original := firstThatFits(first, splits(first, job, r.gpu))
+	pods := firstThatFits(own, append([]int64{original}, splits(own, job, r.gpu)...))
+	if pods != original {
+		r.adjusted.Add("the job is divided into other pods than in the first replay, because those do not fit", "")
+	}
+	return pods
 }
 
 // maxPodsOfJob limits the memory that one row of a history can need.
 const maxPodsOfJob = 100_000
-
-func divideUp(a, b int64) int64 { return (a + b - 1) / b }
 
 // countStuck counts the jobs that are left by the scheduler's verdict.
 func (r *replayer) countStuck() {
@@ -209,8 +215,8 @@ func (r *replayer) countStuck() {
 	}
 }
 
-// unreachableNodes counts the nodes that are in no job's partition. known has a key for each partition of the nodes.
-func unreachableNodes(h *trace.History, s *site, known map[string]resource.Vector) (count int) {
+// unreachableNodes counts the nodes that are in no job's partition.
+func unreachableNodes(h *trace.History, s *site, known partitions) (count int) {
 	used := map[string]bool{}
 	for i := range h.Jobs {
 		partition := h.Jobs[i].Partition

@@ -93,6 +93,9 @@ func (r *report) addSeries(s *series, u usage) {
 		row.Evictions = fmt.Sprintf("%d, with a loss of %.1f GPU hours", s.evictions, s.lostGPUHours)
 		r.Notes = append(r.Notes, s.name+": evictions: "+row.Evictions+"; to see the waits without them, add --reclaim=false")
 	}
+	for _, nodes := range s.copies {
+		r.Notes = append(r.Notes, s.name+": added "+nodes)
+	}
 	if s.unreachable > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s: no job can use %s, which only change the shares of the queues: check their partition",
 			s.name, gang.Plural(s.unreachable, "node", "nodes")))
@@ -102,8 +105,9 @@ func (r *report) addSeries(s *series, u usage) {
 	}
 	r.Series = append(r.Series, row)
 	r.Notes = slices.Concat(r.Notes, s.adjusted.Lines(s.name+": adjusted %s", "job"), s.stuck.Lines(s.name+": %s cannot start", "job"))
+	const full = 101
 	overlap := 2 * float64(len(used.parts)) / u.period.Seconds() // Times are rounded to seconds.
-	if slices.Max(used.parts) > 101+100*overlap {
+	if slices.Max(used.parts) > full+100*overlap || used.mean > full {
 		r.Notes = append(r.Notes, fmt.Sprintf("the observed jobs used up to %.0f %% of the %ss of --nodes: "+
 			"the real cluster was larger, or jobs were interrupted", slices.Max(used.parts), u.name()))
 	}
@@ -120,7 +124,7 @@ func list(names []string) string {
 }
 
 func (s *series) describeCluster() string {
-	return fmt.Sprintf("%d nodes, %d GPUs, %d CPUs", s.nodes, s.gpus(), s.total.MilliCPU/1000)
+	return fmt.Sprintf("%s, %d GPUs, %d CPUs", gang.Plural(s.nodes, "node", "nodes"), s.gpus(), s.total.MilliCPU/1000)
 }
 
 func (r *report) addWorse(prefix string, groups ...group) {

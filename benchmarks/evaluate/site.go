@@ -22,6 +22,7 @@ import (
 	"muster.sh/muster/internal/input/userfile"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 	"muster.sh/muster/scheduler/source"
 )
@@ -41,6 +42,8 @@ type site struct {
 	queues []queue.Spec
 	// notes describes what the files contain, but the replay ignores.
 	notes []string
+	// copies describes the nodes that were given only by a count.
+	copies []string
 }
 
 // gpuName returns the resource as which the site's nodes offer GPUs.
@@ -89,11 +92,21 @@ func (s *site) addNodes(text string) error {
 	node, err := s.typicalNode()
 	if parts[2] != "" {
 		node, err = parseNode(parts[2], s.gpuName())
+	} else if err == nil {
+		s.copies = append(s.copies, describeNodes(count, &node))
 	}
 	if err == nil {
 		s.nodes = append(s.nodes, slices.Repeat([]cluster.Node{node}, count)...)
 	}
 	return err
+}
+
+func describeNodes(count int, n *cluster.Node) string {
+	text := gang.Plural(count, "node", "nodes") + " with " + n.Allocatable.With(resource.Pods, 0).Describe()
+	if len(n.Labels) > 0 {
+		text += " in the partition " + list(slices.Collect(maps.Keys(n.Labels)))
+	}
+	return text
 }
 
 func (s *site) typicalNode() (typical cluster.Node, err error) {

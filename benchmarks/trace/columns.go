@@ -55,10 +55,19 @@ var columnNames = map[column][]string{
 	state:            {"state", "status"},
 }
 
+// unitsInNames maps the suffixes of names, as in "Runtime (min)", to units.
+var unitsInNames = map[column]map[string]string{
+	duration: timeUnits, timeLimit: timeUnits, memory: {"gb": "Gi", "gib": "Gi", "mb": "Mi", "mib": "Mi"},
+}
+
+var timeUnits = map[string]string{"s": "s", "sec": "s", "seconds": "s", "min": "m", "minutes": "m", "h": "h", "hours": "h"}
+
 // header holds the position of each column of a table.
 type header struct {
 	names []string
 	index map[column]int
+	// units holds the unit that the name of a column gives to its plain numbers.
+	units map[column]string
 	// hasDecimalComma is true if the table comes from a locale that writes 1,5 for 1.5.
 	hasDecimalComma bool
 }
@@ -73,7 +82,7 @@ func normalize(name string) string {
 }
 
 func headerOf(names []string) header {
-	h, normalized := header{index: map[column]int{}}, make([]string, len(names))
+	h, normalized := header{index: map[column]int{}, units: map[column]string{timeLimitMinutes: "m"}}, make([]string, len(names))
 	for i, name := range names {
 		h.names, normalized[i] = append(h.names, strings.TrimSpace(name)), normalize(name)
 	}
@@ -81,6 +90,15 @@ func headerOf(names []string) header {
 		for _, choice := range slices.Backward(choices) {
 			if i := slices.Index(normalized, normalize(choice)); i >= 0 {
 				h.index[c] = i
+			}
+		}
+	}
+	for c, units := range unitsInNames {
+		for i := 0; i < len(names) && !h.has(c); i++ {
+			for _, choice := range columnNames[c] {
+				if suffix, has := strings.CutPrefix(normalized[i], normalize(choice)); has && units[suffix] != "" {
+					h.index[c], h.units[c] = i, units[suffix]
+				}
 			}
 		}
 	}

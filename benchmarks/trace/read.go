@@ -145,6 +145,11 @@ func value[T any](r *reader, c column, expected string, parse func(string) (T, e
 	if isAbsent(text) {
 		return v
 	}
+	if unit := r.units[c]; unit != "" {
+		if n, err := r.parseNumber(text, math.MaxFloat64); err == nil {
+			text = strconv.FormatFloat(n, 'f', -1, 64) + unit
+		}
+	}
 	v, err := parse(text)
 	if name := r.names[r.index[c]]; strings.HasSuffix(text, "+") {
 		r.skip(name+" is cut off; run sacct with --parsable2", fmt.Sprintf(": %.40q", text))
@@ -190,9 +195,9 @@ func (r *reader) readTimes(j *record) {
 		const want = "a time such as 2030-01-31 12:00:00, or set --time-zone for the name of a zone"
 		return value(r, c, want, func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
 	}
-	span := func(c column, unit time.Duration) time.Duration {
+	span := func(c column) time.Duration {
 		r.guessedMinutes = r.guessedMinutes || strings.Count(r.text(c), ":") == 1 && !r.has(jobID)
-		return value(r, c, "a duration such as 90, 1:30:00 or 2h", func(text string) (time.Duration, error) { return r.parseSpan(text, unit) })
+		return value(r, c, "a duration such as 90, 1:30:00 or 2h", r.parseSpan)
 	}
 	j.submit = at(submit)
 	j.start = notBefore(at(start), j.submit)
@@ -201,7 +206,7 @@ func (r *reader) readTimes(j *record) {
 	if wasHeld := ready.After(j.submit) && !ready.After(j.start); wasHeld || j.submit.IsZero() {
 		j.submit = ready
 	}
-	j.Declared = cmp.Or(span(timeLimit, time.Second), span(timeLimitMinutes, time.Minute))
+	j.Declared = cmp.Or(span(timeLimit), span(timeLimitMinutes))
 	hasInterval := !j.start.IsZero() && !j.end.IsZero()
 	switch {
 	case j.submit.IsZero():
@@ -210,10 +215,12 @@ func (r *reader) readTimes(j *record) {
 		r.skip("the job has not started, or waits to restart", "")
 	case r.has(start) && j.start.Before(j.submit), hasInterval && j.end.Before(j.start):
 		r.skip("the submission, the start and the end are out of order", "")
+	case j.start.Sub(j.submit) > maxSpan, hasInterval && j.end.Sub(j.start) > maxSpan:
+		r.skip("the times are more than ten years apart", "")
 	case hasInterval:
 		j.Runs = j.end.Sub(j.start)
 	case !isAbsent(r.text(duration)):
-		j.Runs = span(duration, time.Second)
+		j.Runs = span(duration)
 		j.end = cmp.Or(j.start, j.submit).Add(j.Runs)
 	case !r.has(start) || !r.has(end):
 		r.skip("the duration is missing", "")

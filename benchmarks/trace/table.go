@@ -135,7 +135,7 @@ func alignedRows(text []byte, number int, cut func(line string) []string) iter.S
 	}
 }
 
-var apiColumns = []string{"submit", "start", "end", "queue", "user", "application", "pods", "gpus", "cpus", "memory"}
+var apiColumns = []string{"submit", "eligible", "start", "end", "queue", "user", "application", "pods", "gpus", "cpus", "memory"}
 
 // apiRows reads consecutive responses of GET /v1/jobs.
 func apiRows(text []byte) iter.Seq2[row, error] {
@@ -165,7 +165,7 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 // apiJob holds the fields of the HTTP API's Job that a replay needs.
 type apiJob struct {
 	ID, Namespace, Name, User, Application, EffectiveQueue, State string
-	Created, Started, Finished, Deleted                           string
+	Created, Eligible, Started, Finished, Deleted                 string
 	Pods, RequeuedSeconds                                         int
 	Requests, PeakRequests                                        map[string]string
 }
@@ -186,6 +186,7 @@ func (j *apiJob) cells() []string {
 		}
 	}
 	return []string{
-		j.Created, start, end, j.EffectiveQueue, j.User, j.Application, strconv.Itoa(j.Pods), gpus, j.Requests["cpu"], j.Requests["memory"],
+		j.Created, j.Eligible, start, end, j.EffectiveQueue, j.User, j.Application,
+		strconv.Itoa(j.Pods), gpus, j.Requests["cpu"], j.Requests["memory"],
 	}
 }

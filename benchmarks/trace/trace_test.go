@@ -212,6 +212,33 @@ func TestTimesCanBeCompactOrNameTheirZone(t *testing.T) {
 	}
 }
 
+func TestTheNameOfAColumnCanGiveItsUnit(t *testing.T) {
+	want := Job{GPUs: 1, Memory: 64 << 30, Runs: 90 * time.Minute, Declared: 2 * time.Hour}
+	for _, text := range []string{
+		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,90,64,2",
+		"submit;gpus;duration_hours;mem_mb;TimelimitRaw\n0;1;1,5;65536;120",
+		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,1:30:00,64Gi,120m",
+	} {
+		if h := read(t, text, Options{}); !slices.Equal(h.Jobs, []Job{want}) || h.Unused != nil {
+			t.Errorf("%q: got %+v", text, h)
+		}
+	}
+}
+
+func TestAJobCanRunThroughTheRepeatedHourEastOfGreenwich(t *testing.T) {
+	h := read(t, "submit,start,end,gpus\n2030-10-27 01:00,2030-10-27 02:50,2030-10-27 02:10,8", Options{TimeZone: "Europe/Paris"})
+	if j := h.Jobs[0]; j.Waited != 110*time.Minute || j.Runs != 20*time.Minute {
+		t.Errorf("got %+v", j)
+	}
+}
+
+func TestARowWithAnUnsetDateIsSkipped(t *testing.T) {
+	const times = ",2030-01-31 12:00,2030-01-31 13:00,1\n"
+	if h := read(t, "submit,start,end,gpus\n1970-01-01"+times+"2030-01-31"+times, Options{}); len(h.Jobs) != 1 || len(h.Skipped) != 1 {
+		t.Errorf("got %+v", h)
+	}
+}
+
 func TestADamagedFileGivesValidJobsOrAnError(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 5000 {

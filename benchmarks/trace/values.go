@@ -110,10 +110,10 @@ const maxSpan = 10 * 365 * 24 * time.Hour
 // clockSpan matches Slurm's [DD-][HH:]MM:SS, and the "1 days 02:03:04" of Python.
 var clockSpan = regexp.MustCompile(`^(?:(\d{1,4})(?:-| days?,? ))?(?:(\d{1,5}):)?(\d\d?):(\d\d(?:\.\d+)?)$`)
 
-// parseSpan parses a duration. A plain number counts the given unit.
-func (h *header) parseSpan(text string, unit time.Duration) (time.Duration, error) {
-	if n, err := h.parseNumber(text, float64(maxSpan/unit)); err == nil {
-		return time.Duration(n * float64(unit)), nil
+// parseSpan parses a duration. A plain number counts seconds.
+func (h *header) parseSpan(text string) (time.Duration, error) {
+	if n, err := h.parseNumber(text, maxSpan.Seconds()); err == nil {
+		return time.Duration(n * float64(time.Second)), nil
 	}
 	var span time.Duration
 	parts := clockSpan.FindStringSubmatch(text)
@@ -181,6 +181,10 @@ func (c *clock) parse(h *header, text string) (time.Time, error) {
 		}
 		if t, err := time.ParseInLocation(layout, text, c.zone); err == nil && !c.hasUnknownZone(t) {
 			c.layout = layout
+			hasZone := strings.Contains(layout, "07") || strings.Contains(layout, "MST")
+			if earlier := t.Add(-time.Hour); !hasZone && earlier.Hour() == t.Hour() { // See notBefore.
+				t = earlier
+			}
 			return t, nil
 		}
 	}
