@@ -44,6 +44,10 @@ type Job struct {
 	// requeuedAt is the beginning of the current wait after a start, or zero.
 	requeuedAt time.Time
 
+	Eligible time.Time `json:"eligible,omitzero" doc:"The time at which the job was last resumed, or stopped waiting for other jobs. Omitted if that was before this server started."`
+	// isHeld is true while the job is suspended, or waits for other jobs.
+	isHeld bool
+
 	Schedule *jobview.Timing `json:"schedule,omitempty" doc:"The times of a schedule."`
 	LastRun  *LastRun        `json:"lastRun,omitempty" doc:"The newest run of a schedule that has not been deleted. Set only in lists."`
 	RunOf    *jobview.RunOf  `json:"runOf,omitempty" doc:"The schedule that the job is a run of."`

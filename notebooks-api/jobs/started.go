@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/history"
 )
@@ -37,13 +38,22 @@ func (j *Job) noteRequeue(now time.Time) {
 	}
 }
 
+// noteRelease remembers when a job was last allowed to enter its queue.
+func (j *Job) noteRelease(now time.Time) {
+	isHeld := j.State == Suspended || j.Cause == string(cause.WaitingForDependencies)
+	if j.isHeld && !isHeld && !j.State.isTerminal() {
+		j.Eligible = now.UTC().Truncate(time.Second)
+	}
+	j.isHeld = isHeld
+}
+
 // isStopped reports whether a job in this state neither runs nor waits to run.
 func (s State) isStopped() bool { return s == Suspended || s.isTerminal() }
 
 // inherit copies the facts about deleted pods from an earlier version of the job. A resumed job waits in its queue again,
 // so it gets a new start time.
 func (j *Job) inherit(earlier *Job) {
-	j.OOMKilled, j.PeakRequests = earlier.OOMKilled, earlier.PeakRequests
+	j.OOMKilled, j.PeakRequests, j.Eligible, j.isHeld = earlier.OOMKilled, earlier.PeakRequests, earlier.Eligible, earlier.isHeld
 	if resumed := earlier.State.isStopped() && !j.State.isStopped(); !resumed {
 		j.Started, j.RequeuedSeconds, j.requeuedAt = earlier.Started, earlier.RequeuedSeconds, earlier.requeuedAt
 	}

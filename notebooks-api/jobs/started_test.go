@@ -152,3 +152,19 @@ metadata: {namespace: a, name: pi, uid: %s, resourceVersion: "%d"}, spec: {}, st
 		t.Errorf("got %+v, want a peak of 4 CPUs", x.get(startedJobID).job)
 	}
 }
+
+func TestAJobIsEligibleWhenItsDependenciesHaveEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := NewIndex()
+		x.put(jobview.BatchJob, parseObject(t, `{apiVersion: batch/v1, kind: Job,
+spec: {suspend: true, template: {metadata: {annotations: {muster.sh/gang-members: "1"}}}},
+metadata: {namespace: a, name: train, uid: `+startedJobID+`, resourceVersion: "1", annotations: {muster.sh/after: first}}}`))
+		time.Sleep(time.Hour) // The clock is simulated.
+		released := time.Now()
+		putJob(t, x, 2, false)
+		time.Sleep(time.Hour)
+		if job := putJob(t, x, 3, false); !job.Eligible.Equal(released) {
+			t.Errorf("got %s, want %s", job.Eligible, released)
+		}
+	})
+}

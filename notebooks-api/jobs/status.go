@@ -66,6 +66,7 @@ func (x *Index) compute(r *record) {
 	r.job.noteStart(s.Pods)
 	r.job.show(&s)
 	r.job.noteRequeue(time.Now())
+	r.job.noteRelease(time.Now())
 	if r.kind.RunsSpark() { // The object does not state the requests.
 		r.job.notePeak(s.Requests)
 	}

@@ -2700,6 +2700,11 @@ export interface components {
             effectiveQueue?: string;
             /**
              * Format: date-time
+             * @description The time at which the job was last resumed, or stopped waiting for other jobs. Omitted if that was before this server started.
+             */
+            eligible?: string;
+            /**
+             * Format: date-time
              * @description The time at which the job succeeded, failed or was cancelled, if known.
              */
             finished?: string;
