@@ -43,6 +43,27 @@ func EstimateInputWith(m *Machine, decl gang.Gang, priority int64, now time.Time
 	return s
 }
 
+// EstimateInputInstead is like EstimateInputWith, for a waiting gang with the queue, roles and flavors of decl. See WhatIfInstead.
+func EstimateInputInstead(m *Machine, id gang.ID, decl gang.Gang, now time.Time) *estimate.Snapshot {
+	defer m.pools.keepSelectors()()
+	old, waiters := m.groups[id], firstWaiters(m, estimate.MaxWaiters)
+	i := slices.Index(waiters, old)
+	if i < 0 {
+		if old == nil || old.phase != Waiting || len(waiters) == estimate.MaxWaiters {
+			return nil
+		}
+		i, waiters = len(waiters), append(waiters, old)
+	}
+	waiters[i] = old.variant(decl.Queue, decl.Roles, decl.Flavors)
+	waiters[i].waitsSince, waiters[i].firstSince = old.waitsSince, old.firstSince
+	s := snapshotOf(m, waiters, now)
+	if w := &s.Waiters[i]; w.Booking != nil { // The variant keeps the turn, but needs other nodes.
+		w.Booking = &admission.Hold{Forecast: booking.NewForecast(s.Now)}
+	}
+	s.Only = id
+	return s
+}
+
 // EstimateInputVersion changes when the result of EstimateInput would change for another reason than the time.
 func EstimateInputVersion(m *Machine) [3]uint64 {
 	return [3]uint64{m.queues.Changes(), m.book.Changes().Freed, m.history.Count()}

@@ -115,6 +115,21 @@ func TestAHypotheticalGangIsEstimatedLikeARealOne(t *testing.T) {
 	}
 }
 
+func TestAVariantIsEstimatedInThePlaceOfItsGang(t *testing.T) {
+	w := coretest.Cluster(2, 4)
+	var ids []gang.ID
+	for i := range 20 {
+		ids = append(ids, submitTimed(w, fmt.Sprint("g", i), "", 2, 4, time.Hour))
+	}
+	all := estimates(w)
+	for _, id := range ids[1:] {
+		got := new(estimate.Calibration).Apply(estimate.Simulate(core.EstimateInputInstead(w.Machine, id, supposed(w, "", 2, 4), w.Now)))[id]
+		if want := all[id]; want.At.IsZero() || got.At.Sub(want.At).Abs() > time.Minute {
+			t.Errorf("%s: got %+v, want %+v", id, got, want)
+		}
+	}
+}
+
 // With the race detector, this also shows that a snapshot shares nothing with the Machine.
 func TestASnapshotIsIndependentOfLaterSteps(t *testing.T) {
 	w := coretest.Cluster(3, 4)

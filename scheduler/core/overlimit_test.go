@@ -243,3 +243,28 @@ func TestEachChangeOfTheLimitOnRunningJobsIsRepublishedAtOnce(t *testing.T) {
 		wantLastSummary(t, *published, fmt.Sprintf("at most %d jobs", limit))
 	}
 }
+
+func TestALimitDoesNotHideThatAGangFitsNoNode(t *testing.T) {
+	for name, spec := range map[string]queue.Spec{"capability": {Capability: gpusOf(24)}, "running jobs": {MaxRunning: 1}} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(4, 8, 8)
+			spec.Name, spec.Weight, spec.Backfill = "vision", 1, true
+			s.queues(spec)
+			s.submit(workload{name: "first", queue: "vision", minimum: 2, replicas: 2, shape: withGPUs(1, 8)})
+			for _, w := range []workload{
+				{name: "fits", queue: "vision", minimum: 2, replicas: 2, shape: withGPUs(1, 8)},
+				{name: "large", queue: "vision", minimum: 1, replicas: 1, shape: withGPUs(1, 16)},
+				{name: "typo", queue: "vision", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 8), "none")},
+			} {
+				predicted := s.predict(&w).Verdict
+				r, _ := s.Machine.Record(s.submit(w).id())
+				for _, v := range []gang.Verdict{predicted, r.Verdict} {
+					if never := w.name != "fits"; v.Unplaceable != never || strings.HasPrefix(v.Describe().Summary, "can't start") != never {
+						t.Errorf("%s: got %s", w.name, v)
+					}
+				}
+			}
+		})
+	}
+}

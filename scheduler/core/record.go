@@ -70,7 +70,7 @@ func (m *Machine) record(g *group) Record {
 	r := m.brief(g)
 	r.Extra, r.WaitsForLent = m.extraOf(g, true), g.need().sum().HasLent()
 	if r.Verdict = m.withRuledOutNodes(g, r.Verdict); r.Verdict.Code == gang.Running && !r.NonPreemptible {
-		r.Verdict = r.Verdict.Add(m.queues.DescribeExcess(r.Queue, m.book.Charge(r.Gang))...)
+		r.Verdict = r.Verdict.Add(m.queues.DescribeExcess(r.Queue, m.book.Charge(r.Gang))...).Add(g.describeNextWindow()...)
 	}
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		slot := SlotRecord{Role: s.Role, Node: s.Node, Elastic: s.Elastic, Request: s.Shape.Request}

@@ -120,7 +120,7 @@ var heldReasons = map[admission.Obstacle][]string{
 
 // withLimitsOfNodes adds the causes of a wait that the figures of the queues hide.
 func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
-	v = withWindows(m, g, v)
+	v = withWindows(m, g, withSizeOfCluster(m, g, v))
 	if v.Code != gang.OverQuota && v.Code != gang.NeverInQueue && v.Code != gang.NoRoom || v.Unplaceable {
 		return v
 	}

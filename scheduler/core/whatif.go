@@ -69,12 +69,17 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 		return Prediction{}, false
 	}
 	defer m.pools.keepSelectors()()
-	g := old.withRoles(roles)
-	g.decl.Queue = cmp.Or(queue, old.decl.Queue)
+	return m.predictVariant(old, old.variant(queue, roles, flavors), maxLine), true
+}
+
+// variant is like withRoles, and also replaces the queue and the flavors unless they are empty.
+func (g *group) variant(queue string, roles []gang.Role, flavors []string) *group {
+	v := g.withRoles(roles)
+	v.decl.Queue = cmp.Or(queue, g.decl.Queue)
 	if len(flavors) > 0 {
-		g.decl.Flavors = flavors
+		v.decl.Flavors = flavors
 	}
-	return m.predictVariant(old, g, maxLine), true
+	return v
 }
 
 // predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate

@@ -284,6 +284,24 @@ func leaveWindows(m *Machine, g *group) {
 	}
 }
 
+// describeNextWindow names the first window that will evict pods of a running gang.
+func (g *group) describeNextWindow() []string {
+	if len(g.windows.Current) == 0 || g.staysInWindows() {
+		return nil
+	}
+	var first *window.Window
+	s := g.stay()
+	for _, mem := range g.order {
+		if w := g.firstWindowOn(mem.node, s); w != nil && mem.runs() && (first == nil || w.Start.Before(first.Start)) {
+			first = w
+		}
+	}
+	if first == nil || !s.End.IsZero() && !s.End.After(s.LeavesAt(first)) {
+		return nil
+	}
+	return []string{"Unless it ends before, its pods are evicted because " + evictedFor(first) + "."}
+}
+
 // evictedFor returns the reason for an eviction by a window.
 func evictedFor(w *window.Window) string {
 	kind := "reservation"

@@ -512,3 +512,15 @@ func TestAJobWithAnEmptyReservedNodeExplainsItsVictims(t *testing.T) {
 	c.run(time.Minute)
 	c.wantMessage(owner, "because an unused guarantee must stay free")
 }
+
+func TestARunningGangNamesTheWindowThatWillEvictIt(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 8)
+	long := s.submit(workload{name: "long", minimum: 1, replicas: 1, shape: withGPUs(1, 1)})
+	short := s.submit(workload{name: "short", minimum: 1, replicas: 1, shape: withGPUs(1, 1), runtime: time.Hour})
+	s.addWindow(2*time.Hour, time.Hour, nil)
+	s.wantMessage(long, "evicted because the maintenance window window-0")
+	if r, _ := s.Machine.Record(short.id()); len(r.Verdict.Describe().Evidence) > 0 {
+		t.Errorf("a job that ends in time got %s", r.Verdict)
+	}
+}

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime/debug"
@@ -168,7 +169,7 @@ func (e *Estimates) Score(id gang.ID, start time.Time) (estimate.Estimate, bool)
 }
 
 // suppose adds the estimate of a hypothetical gang to a prediction, if simulations have time left.
-func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p *v1.Prediction) {
+func (e *Estimates) suppose(ctx context.Context, snapshot func(*core.Machine) *estimate.Snapshot, p *v1.Prediction) {
 	if e == nil {
 		return
 	}
@@ -180,14 +181,19 @@ func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p
 		}
 		return
 	}
+	var id gang.ID
 	simulation, err := e.simulate(ctx, &e.whatIfAllowed, func(m *core.Machine) *estimate.Snapshot {
-		return core.EstimateInputWith(m, *g, priority, e.Now())
+		s := snapshot(m)
+		if s != nil {
+			id = s.Only
+		}
+		return s
 	})
 	if err != nil {
 		return
 	}
 	e.mu.Lock()
-	found, isSimulated := e.calibration.Apply(simulation)[g.ID]
+	found, isSimulated := e.calibration.Apply(simulation)[id]
 	e.mu.Unlock()
 	switch {
 	case !isSimulated:
@@ -196,9 +202,17 @@ func (e *Estimates) suppose(ctx context.Context, g *gang.Gang, priority int64, p
 		p.Estimate, p.WhyNoEstimate = &v1.Start{Likely: likelyOf(found, e.Now(), time.Time{})}, ""
 	case found.Missing == "":
 		p.Estimate.Likely = likelyOf(found, e.Now(), time.Time{})
-	case p.Estimate == nil && found.Missing != estimate.NoEnd: // The scheduler has planned the gang, and knows the exact cause.
-		p.WhyNoEstimate = whyMissing[found.Missing]
+	case p.Estimate == nil:
+		p.WhyNoEstimate = cmp.Or(describeMissing(found.Missing, gang.Code(p.Verdict.Code)), p.WhyNoEstimate)
 	}
+}
+
+// describeMissing returns the reason why a gang with a verdict has no estimate. It returns "" if the verdict is more exact.
+func describeMissing(missing estimate.Missing, code gang.Code) string {
+	if missing == estimate.NoEnd && (code == gang.NoRoom || code == gang.InWindow) {
+		return ""
+	}
+	return whyMissing[missing]
 }
 
 var whyMissing = map[estimate.Missing]string{
@@ -209,13 +223,12 @@ var whyMissing = map[estimate.Missing]string{
 
 // addTo adds the estimate of a waiting gang to its start.
 func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
-	if s == nil || start == nil || !core.AwaitsTurn(r.Verdict.Code) {
+	if s == nil || start == nil || !core.AwaitsTurn(r.Verdict.Code) || r.Verdict.Unplaceable {
 		return
 	}
 	switch found, isSimulated := s.of[r.Gang]; {
-	case found.Missing == estimate.NoEnd && r.Verdict.Code != gang.Behind: // The verdict names the exact cause.
 	case found.Missing != "":
-		start.WhyNoEstimate = whyMissing[found.Missing]
+		start.WhyNoEstimate = describeMissing(found.Missing, r.Verdict.Code)
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.
 		start.Likely = likelyOf(found, now, start.At)
 	case !isSimulated && len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at):

@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/estimate"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -70,6 +71,7 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 		g.AddsTo = running.Gang
 	}
 	predict := func(m *core.Machine) (core.Prediction, bool) { return m.WhatIf(g, priority), true }
+	snapshot := func(m *core.Machine) *estimate.Snapshot { return core.EstimateInputWith(m, g, priority, a.Now()) }
 	if q.InPlaceOf != nil {
 		old, err := a.find(r, q.Namespace, *q.InPlaceOf)
 		if err != nil {
@@ -78,6 +80,7 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 		predict = func(m *core.Machine) (core.Prediction, bool) {
 			return m.WhatIfInstead(old.Gang, q.Queue, g.Roles, g.Flavors...)
 		}
+		snapshot = func(m *core.Machine) *estimate.Snapshot { return core.EstimateInputInstead(m, old.Gang, g, a.Now()) }
 	}
 	var f core.Prediction
 	answered, waits := false, false
@@ -99,8 +102,8 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 		}
 	}
 	out := predictionOf(&f)
-	if waitsForEnds := core.AwaitsTurn(f.Verdict.Code) && f.Evicted == ""; waitsForEnds && q.InPlaceOf == nil {
-		a.Estimates.suppose(r.Context(), &g, priority, &out)
+	if core.AwaitsTurn(f.Verdict.Code) && !f.Verdict.Unplaceable && f.Evicted == "" {
+		a.Estimates.suppose(r.Context(), snapshot, &out)
 	}
 	return &out, nil
 }

@@ -156,7 +156,7 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 	return sentences
 }
 
-// DescribeExcess explains that other queues can reclaim a gang's charge, if the gang's queue exceeds its static share of any of it.
+// DescribeExcess explains that other queues can reclaim a gang's charge, if the gang's queue exceeds its share of any of it.
 func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences []string) {
 	t.update()
 	n := t.nodes[queue]
@@ -164,13 +164,34 @@ func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences [
 		return nil
 	}
 	n.forShares(charge).Each(func(name string, _ int64) {
-		if used, share := n.used.All.Get(name), n.entitled.Get(name); used > share && (sentences == nil || resource.IsGPU(name)) {
-			sentences = []string{fmt.Sprintf(
-				"Queue %s uses %s and has a static share of %s, so this job can be evicted if other queues need theirs.",
-				queue, resource.Describe(name, used), resource.Describe(name, share))}
+		used, share := n.used.All.Get(name), "has a static share of "+resource.Describe(name, n.entitled.Get(name))
+		if used <= t.keptShare(n, name) || sentences != nil && !resource.IsGPU(name) {
+			return
 		}
+		if used <= n.entitled.Get(name) {
+			share = "the static shares add up to more than the usable nodes have"
+		}
+		sentences = []string{fmt.Sprintf(
+			"Queue %s uses %s and %s, so this job can be evicted if other queues need theirs.", queue, resource.Describe(name, used), share)}
 	})
 	return sentences
+}
+
+// keptShare estimates how much of its static share a queue keeps if all queues demand theirs. Named amounts are served first.
+func (t *Tree) keptShare(n *node, name string) int64 {
+	if n == t.root {
+		return max(t.total.Get(name), 0)
+	}
+	available, own, all := t.keptShare(n.parent, name), n.entitled.Get(name), int64(0)
+	for _, sibling := range n.parent.children {
+		if n.namedAmount(name) == 0 || sibling.namedAmount(name) > 0 {
+			all += sibling.entitled.Get(name)
+		}
+	}
+	if all <= available || n.parent.isUndivided(name) {
+		return min(own, available)
+	}
+	return max(part(available, own, all), n.guarantee().Get(name))
 }
 
 // hasReclaimers reports whether another queue may reclaim from a queue. An ancestor that is not reclaimable stops only the queues outside it.

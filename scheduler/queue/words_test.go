@@ -55,3 +55,13 @@ func TestExcessIsDescribedOnlyIfAQueueCanReclaimIt(t *testing.T) {
 		t.Error("a sibling can reclaim, but there is no warning")
 	}
 }
+
+func TestExcessIsDescribedIfTheSharesExceedTheUsableCapacity(t *testing.T) {
+	tr := tree(queue.Spec{Name: "day", Deserved: limit(50)}, queue.Spec{Name: "night", Deserved: limit(50)})
+	tr.Charge("job", "night", whole(40))
+	for unusable, warns := range map[int64]bool{0: false, 20: false, 30: true} {
+		if tr.SetUnusable(cores(unusable)); (tr.DescribeExcess("night", cores(40)) != nil) != warns {
+			t.Errorf("without %d cores, got %q", unusable, tr.DescribeExcess("night", cores(40)))
+		}
+	}
+}
