@@ -50,6 +50,21 @@ func inheritExamples(root *cobra.Command) {
 	}
 }
 
+// addBuiltInExamples gives examples to the commands that cobra adds.
+func addBuiltInExamples(root *cobra.Command) {
+	for _, cmd := range root.Commands() {
+		switch cmd.Name() {
+		case "help":
+			cmd.Example = "  muster help submit spark"
+		case "completion":
+			cmd.Example = "  muster completion bash"
+			for _, shell := range cmd.Commands() {
+				shell.Example = "  muster completion " + shell.Name()
+			}
+		}
+	}
+}
+
 // moveGlobalFlags replaces the connection flags on every help page with a pointer to the command "options", as kubectl does.
 func moveGlobalFlags(root *cobra.Command) {
 	root.AddCommand(&cobra.Command{

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// documented returns Muster's visible commands below parent, without the commands that cobra adds.
+// documented returns the visible commands below parent.
 func documented(parent *cobra.Command) (all []*cobra.Command) {
 	for _, cmd := range parent.Commands() {
-		if cmd.IsAvailableCommand() && cmd.Name() != "completion" {
+		if cmd.IsAvailableCommand() {
 			all = append(append(all, cmd), documented(cmd)...)
 		}
 	}

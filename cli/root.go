@@ -83,5 +83,6 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	explainArgumentErrors(root)
 	acceptLinesInLists(root)
 	subcommand.RejectUnknown(root)
+	addBuiltInExamples(root)
 	return root
 }

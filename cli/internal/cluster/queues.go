@@ -23,7 +23,7 @@ func NewQueuesCommand(c *apiclient.Caller) *cobra.Command {
 // NewTopCommand returns the command "muster top".
 func NewTopCommand(c *apiclient.Caller) *cobra.Command {
 	return metrics.AddWorkloads(c, queuesCommand(c, "top", "Show the usage, borrowed capacity and demand of each queue",
-		topTable, func([]branch) []unit { return nil }))
+		topTable, borrowedUnits))
 }
 
 // queuesCommand returns a command that prints a table of the queues for one resource, such as CPU. If the user omits

@@ -65,3 +65,14 @@ func joined(lines []string) string {
 	}
 	return text.String()
 }
+
+func TestTopShowsEveryQueueThatBorrows(t *testing.T) {
+	type amounts = explainv1.Amounts
+	units := borrowedUnits(tree([]explainv1.Queue{
+		{Name: "nlp", Deserved: amounts{"cpu": "64", "memory": "8Gi"}, Used: amounts{"memory": "8Gi"}},
+		{Name: "night", Deserved: amounts{"cpu": "4"}, Used: amounts{"cpu": "6", "pods": "9"}, Borrowed: amounts{"cpu": "2", "pods": "1"}},
+	}))
+	if len(units) != 2 || units[0].name != "memory" || units[1].name != "cpu" {
+		t.Errorf("got %v", units)
+	}
+}

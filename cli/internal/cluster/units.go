@@ -129,8 +129,7 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	}
 	scarcest, most := "cpu", 0.0
 	for _, name := range names {
-		if part := scarcity(queues, name); name != "pods" && name != lentCPU.name && name != lentMemory.name && part > most &&
-			!strings.Contains(name, "@") && name != gpuMemory {
+		if part := scarcity(queues, name); name != "pods" && name != gpuMemory && !hasOwnTable(name) && part > most {
 			scarcest, most = name, part
 		}
 	}
@@ -150,6 +149,27 @@ func deservedGPUs(queues []branch) []unit {
 	var units []unit
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		units = append(units, unitOf(name))
+	}
+	return units
+}
+
+// hasOwnTable reports whether a resource is lent or in a flavor, so that it always gets a table.
+func hasOwnTable(name string) bool {
+	return name == lentCPU.name || name == lentMemory.name || strings.Contains(name, "@")
+}
+
+// borrowedUnits returns the scarcest resource, and as many others as are needed to show every queue that borrows.
+func borrowedUnits(queues []branch) []unit {
+	scarcest, _ := resourceOf(queues, "") // Only a name can be unknown.
+	units := []unit{scarcest}
+	for i := range queues {
+		borrowed := queues[i].Borrowed
+		for _, name := range slices.Sorted(maps.Keys(borrowed)) {
+			isShown := slices.ContainsFunc(units, func(u unit) bool { return amountOf(borrowed, u.name) > 0 })
+			if !isShown && amountOf(borrowed, name) > 0 && !hasOwnTable(name) {
+				units = append(units, unitOf(name))
+			}
+		}
 	}
 	return units
 }
