@@ -138,7 +138,7 @@ func (o *options) run(c *cobra.Command) error {
 		if !slices.ContainsFunc(result.waits, func(wait time.Duration) bool { return wait != notStarted }) {
 			return fmt.Errorf("no job can start in the run %s: %s", name, strings.Join(result.stuck.Lines("%s", "job"), "; "))
 		}
-		all, notes = append(all, result), append(notes, s.notes...)
+		all, notes = append(all, result), append(notes, s.allNotes()...)
 	}
 	r := newReport(filepath.Base(o.jobs), h, all, notes)
 	if r.All.Jobs == 0 {

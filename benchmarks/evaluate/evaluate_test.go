@@ -149,6 +149,25 @@ func TestMoreNodesNeverKeepAJobFromStarting(t *testing.T) {
 	}
 }
 
+func TestAJobWithManyCPUsKeepsItsOneGPU(t *testing.T) {
+	const jobs = "submit,duration,gpus,cpus\n0,3600,1,100\n0,3600,8,8\n0,3600,8,8\n"
+	text, _ := evaluate(t, map[string]string{"jobs.csv": jobs}, "--nodes 2:cpu=64,gpu=8 --nodes 1:cpu=128,gpu=4")
+	requireAll(t, text, "Muster 0 s 0 s 0 s")
+}
+
+func TestTheLetterCaseOfPartitionsDoesNotMatter(t *testing.T) {
+	const jobs = "submit,duration,gpus,partition\n0,3600,8,Gpu\n0,3600,8,gpu\n"
+	text, _ := evaluate(t, map[string]string{"jobs.csv": jobs}, "--nodes 1:gpu=8,partition=GPU --nodes 1:gpu=8,partition=other")
+	requireAll(t, text, "Muster 30 min 30 min 60 min")
+}
+
+func TestCordonsAndOtherGPUsAreNoted(t *testing.T) {
+	const nodes = "{kind: Node, status: {allocatable: {nvidia.com/gpu: 8}}}\n---\n" +
+		"{kind: Node, spec: {unschedulable: true}, status: {allocatable: {amd.com/gpu: 8}}}"
+	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,gpus\n0,60,8\n", "nodes.yaml": "#\n" + nodes}, "--nodes nodes.yaml")
+	requireAll(t, text, "are cordoned (1)", "ignores the resource amd.com/gpu")
+}
+
 func TestMistakesAreNamed(t *testing.T) {
 	files := map[string]string{"jobs.csv": threeJobs, "node.yaml": node, "invalid.yaml": queueWith("a", "weight: -1")}
 	for args, want := range map[string]string{

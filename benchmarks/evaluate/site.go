@@ -58,6 +58,17 @@ func (s *site) gpuName() string {
 	return defaultGPU
 }
 
+// allNotes returns the notes, and names the kinds of GPUs that jobs cannot use.
+func (s *site) allNotes() []string {
+	notes, used := slices.Clone(s.notes), s.gpuName()
+	for _, a := range s.total().Extra {
+		if resource.IsGPU(a.Name) && a.Name != used {
+			notes = append(notes, "the resource "+a.Name+", because all jobs request "+used)
+		}
+	}
+	return notes
+}
+
 func (s *site) total() (sum resource.Vector) {
 	for i := range s.nodes {
 		sum = sum.Add(s.nodes[i].Allocatable)
@@ -130,7 +141,7 @@ func parseNode(text, gpu string) (cluster.Node, error) {
 		q, err := quantity.Positive(amount)
 		switch name {
 		case "partition":
-			n.Labels[amount] = inPartition
+			n.Labels[strings.ToLower(amount)] = inPartition
 			continue
 		case "memory", "mem":
 			name = resource.Memory
@@ -159,7 +170,7 @@ func (s *site) addNodesOfFile(path string) error {
 	if err != nil {
 		return err
 	}
-	omitted := 0
+	omitted, cordoned := 0, 0
 	for _, o := range objects {
 		var n corev1.Node
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &n); err != nil {
@@ -172,12 +183,18 @@ func (s *site) addNodesOfFile(path string) error {
 			omitted++
 			continue
 		}
+		if n.Spec.Unschedulable {
+			cordoned++
+		}
 		all := source.Amounts(n.Status.Allocatable)
 		all.Pods = cmp.Or(all.Pods, maxPods)
 		s.nodes = append(s.nodes, cluster.Node{Allocatable: all})
 	}
 	if omitted == len(objects) || len(s.nodes) > maxNodes {
 		return fmt.Errorf("%s: a cluster needs from 1 to %d nodes outside the control plane", path, maxNodes)
+	}
+	if cordoned > 0 {
+		s.notes = append(s.notes, fmt.Sprintf("that nodes in %s are cordoned (%d)", path, cordoned))
 	}
 	if omitted > 0 {
 		s.notes = append(s.notes, fmt.Sprintf("the control plane's nodes in %s (%d)", path, omitted))

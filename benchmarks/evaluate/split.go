@@ -42,12 +42,14 @@ func (p partitions) kindsFor(partition string) []nodeKind {
 }
 
 // splits returns, for each kind of node, the fewest pods of a job that fit such nodes. The kind with the most GPUs in total comes first,
-// or for a job without GPUs the kind with the most CPUs, so that a few large nodes do not confine the job.
+// or for a job without GPUs the kind with the most CPUs, so that a few large nodes do not confine the job. Splits with more
+// pods than GPUs come last, because each pod gets a GPU.
 func splits(kinds []nodeKind, job resource.Vector, gpu string) (pods []int64) {
 	main := resource.CPU
 	if job.Get(gpu) > 0 {
 		main = gpu
 	}
+	var wasteful []int64
 	byCapacity := func(a, b nodeKind) int { return cmp.Compare(b.count*b.size.Get(main), a.count*a.size.Get(main)) }
 	for _, kind := range slices.SortedStableFunc(slices.Values(kinds), byCapacity) {
 		n := int64(1)
@@ -56,9 +58,13 @@ func splits(kinds []nodeKind, job resource.Vector, gpu string) (pods []int64) {
 				n = max(n, divideUp(amount, most))
 			}
 		})
-		pods = append(pods, n)
+		if main == gpu && resource.FromWhole(gpu, n) > job.Get(gpu) {
+			wasteful = append(wasteful, n)
+		} else {
+			pods = append(pods, n)
+		}
 	}
-	return pods
+	return append(pods, wasteful...)
 }
 
 // podOf returns one of the equal pods of a job. It rounds up to whole GPUs.

@@ -153,6 +153,8 @@ func value[T any](r *reader, c column, expected string, parse func(string) (T, e
 	v, err := parse(text)
 	if name := r.names[r.index[c]]; strings.HasSuffix(text, "+") {
 		r.skip(name+" is cut off; run sacct with --parsable2", fmt.Sprintf(": %.40q", text))
+	} else if err != nil && dottedNumber.MatchString(text) {
+		r.skip(name+" has a dot that can also separate thousands; export it without that separator", fmt.Sprintf(": %.40q", text))
 	} else if err != nil {
 		r.skip(name+" is not "+expected, fmt.Sprintf(": %.40q", text))
 	}
@@ -174,7 +176,8 @@ func (r *reader) read(from row) (record, bool) {
 	case strings.Contains(r.text(jobID), ".") && r.has(tres):
 		r.skip("the row is a step of a job", "")
 	}
-	next := record{Job: Job{Queue: r.text(queue), User: r.text(user), Partition: r.text(partition), Model: r.text(application)}}
+	next := record{Job: Job{Queue: r.text(queue), User: r.text(user), Model: r.text(application)}}
+	next.Partition = strings.ToLower(r.text(partition))
 	r.readTimes(&next)
 	r.readSize(&next.Job)
 	if next.place = from.place; r.text(jobID) != "" {

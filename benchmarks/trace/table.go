@@ -77,17 +77,17 @@ func csvRows(text []byte, above int, comma rune, h *header) iter.Seq2[row, error
 		return alignedRows(text, above+1, h.cutAtBars)
 	}
 	return func(yield func(row, error) bool) {
-		for r := newCSV(text, comma); ; {
+		rest, above := text, above
+		for r := newCSV(rest, comma); ; {
 			cells, err := r.Read()
 			if errors.Is(err, io.EOF) {
 				return
 			}
-			if invalid := (*csv.ParseError)(nil); errors.As(err, &invalid) {
-				if invalid.Line > invalid.StartLine { // The quote has swallowed an unknown number of rows.
-					yield(row{}, fmt.Errorf("line %d has a quote that is not closed", above+invalid.StartLine))
-					return
+			if invalid := (*csv.ParseError)(nil); errors.As(err, &invalid) { // An open quote can swallow rows, so begin again below it.
+				for range invalid.StartLine {
+					_, rest, _ = bytes.Cut(rest, []byte("\n"))
 				}
-				if !yield(row{place: "line " + strconv.Itoa(above+invalid.Line)}, nil) {
+				if r, above = newCSV(rest, comma), above+invalid.StartLine; !yield(row{place: "line " + strconv.Itoa(above)}, nil) {
 					return
 				}
 				continue

@@ -178,9 +178,8 @@ func TestAFileThatCouldBeMisreadIsRefused(t *testing.T) {
 		head + "01/02/2030 08:00,1,1":                 "line 2: the date \"01/02/2030 08:00\" can begin with the day or the month",
 		head + "47000.25,1,1":                         "day numbers of a spreadsheet",
 		head + "1,1,1\n2030-01-31,1,1":                "to 2030-01-31 (line 3): remove the rows with wrong dates",
-		head + "1,1,1\n\"2,1,1\n3,1,1\n":              "line 3 has a quote that is not closed",
 		`{"items":[{"kind":"Job"}]}`:                  "use the responses of GET /v1/jobs",
-		"submit;duration;gpus\n1;1.200;1":             "duration is not a duration",
+		"submit;duration;gpus\n1;1.200;1":             "can also separate thousands",
 	} {
 		if _, err := Read([]byte(text), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
@@ -236,6 +235,14 @@ func TestARowWithAnUnsetDateIsSkipped(t *testing.T) {
 	const times = ",2030-01-31 12:00,2030-01-31 13:00,1\n"
 	if h := read(t, "submit,start,end,gpus\n1970-01-01"+times+"2030-01-31"+times, Options{}); len(h.Jobs) != 1 || len(h.Skipped) != 1 {
 		t.Errorf("got %+v", h)
+	}
+}
+
+func TestAnOpenQuoteCostsOnlyItsRow(t *testing.T) {
+	h := read(t, "submit,duration,gpus,name\n1,1,1,a\n2,1,1,\"b\n3,1,1,c\n4,1,1,\"d\"\n5,1,1,\"e\n6,1,1,f\n7,x,1,g", Options{})
+	if notes := strings.Join(h.Notes(), "; "); len(h.Jobs) != 4 || !strings.Contains(notes, "2 rows: a quote is misplaced (line 3)") ||
+		!strings.Contains(notes, "line 8") {
+		t.Errorf("got %d jobs, and %s", len(h.Jobs), notes)
 	}
 }
 
