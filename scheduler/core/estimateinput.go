@@ -77,7 +77,7 @@ func AwaitsTurn(code gang.Code) bool {
 // firstWaiters returns the gangs that have a hold, and then the same number of gangs from the head of each queue.
 func firstWaiters(m *Machine, limit int) (first []*group) {
 	add := func(g *group) {
-		if g.phase == Waiting && AwaitsTurn(g.verdictCode()) && !g.isUnplaceable() && !g.attempt.heldByServices {
+		if g.phase == Waiting && AwaitsTurn(g.verdictCode()) && !g.isUnplaceable() && (!g.attempt.heldByServices || g.quota.lacks != nil) {
 			first = append(first, g)
 		}
 	}

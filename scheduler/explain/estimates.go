@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"runtime/debug"
@@ -202,17 +201,9 @@ func (e *Estimates) suppose(ctx context.Context, snapshot func(*core.Machine) *e
 		p.Estimate, p.WhyNoEstimate = &v1.Start{Likely: likelyOf(found, e.Now(), time.Time{})}, ""
 	case found.Missing == "":
 		p.Estimate.Likely = likelyOf(found, e.Now(), time.Time{})
-	case p.Estimate == nil:
-		p.WhyNoEstimate = cmp.Or(describeMissing(found.Missing, gang.Code(p.Verdict.Code)), p.WhyNoEstimate)
+	case p.Estimate == nil && (found.Missing != estimate.NoEnd || p.WhyNoEstimate == ""):
+		p.WhyNoEstimate = whyMissing[found.Missing]
 	}
-}
-
-// describeMissing returns the reason why a gang with a verdict has no estimate. It returns "" if the verdict is more exact.
-func describeMissing(missing estimate.Missing, code gang.Code) string {
-	if missing == estimate.NoEnd && (code == gang.NoRoom || code == gang.InWindow) {
-		return ""
-	}
-	return whyMissing[missing]
 }
 
 var whyMissing = map[estimate.Missing]string{
@@ -227,8 +218,9 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 		return
 	}
 	switch found, isSimulated := s.of[r.Gang]; {
+	case found.Missing == estimate.NoEnd && (r.Verdict.Code == gang.NoRoom || r.Verdict.Code == gang.InWindow): // The verdict is more exact.
 	case found.Missing != "":
-		start.WhyNoEstimate = describeMissing(found.Missing, r.Verdict.Code)
+		start.WhyNoEstimate = whyMissing[found.Missing]
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.
 		start.Likely = likelyOf(found, now, start.At)
 	case !isSimulated && len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at):

@@ -105,12 +105,7 @@ func (r *Refusal) used() string {
 
 // fix returns advice on how much must be released, and on other ways to start sooner.
 func (r *Refusal) fix() string {
-	lack := r.Asked + r.Used - r.Limit
-	are := "are"
-	if resource.IsSingular(r.Resource, lack) {
-		are = "is"
-	}
-	text := fmt.Sprintf("The job can start once %s %s released", resource.Describe(r.Resource, lack), are)
+	text := "At least " + resource.Describe(r.Resource, r.Asked+r.Used-r.Limit) + " must be released"
 	if r.OfCluster() {
 		return text + " or reclaimed. If that takes too long, add nodes."
 	}

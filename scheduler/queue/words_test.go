@@ -24,13 +24,13 @@ func figures(r *queue.Refusal) string {
 func TestRefusalNamesResourceQueueAndFix(t *testing.T) {
 	const gpu = "nvidia.com/gpu"
 	for want, r := range map[string]queue.Refusal{
-		"waiting for quota: 16 GPUs in queue vision. 40 of the queue's 48 are in use. The job can start once 8 GPUs are released. To start sooner, ask for less, or raise capability.": {
+		"waiting for quota: 16 GPUs in queue vision. 40 of the queue's 48 are in use. At least 8 GPUs must be released. To start sooner, ask for less, or raise capability.": {
 			Queue: "vision", Resource: gpu, Asked: 16_000, Used: 40_000, Limit: 48_000},
-		"waiting for quota: 0.5 CPU in queue a. 1 of the queue's 1 is in use or guaranteed to others. The job can start once 0.5 CPU is released. To start sooner, ask for less, or lower the unused guarantees of the queues below a.": {
+		"waiting for quota: 0.5 CPU in queue a. 1 of the queue's 1 is in use or guaranteed to others. At least 0.5 CPU must be released. To start sooner, ask for less, or lower the unused guarantees of the queues below a.": {
 			Queue: "a", Resource: "cpu", Asked: 500, Used: 1000, Limit: 1000, Reserved: true},
-		"waiting for capacity: 8 GiB of memory in the cluster. 60 GiB of the 64 GiB of memory in the cluster is in use or guaranteed to others. The job can start once 4 GiB of memory is released or reclaimed. If that takes too long, add nodes.": {
+		"waiting for capacity: 8 GiB of memory in the cluster. 60 GiB of the 64 GiB of memory in the cluster is in use or guaranteed to others. At least 4 GiB of memory must be released or reclaimed. If that takes too long, add nodes.": {
 			Queue: queue.Root, Resource: "memory", Asked: 8 << 30, Used: 60 << 30, Limit: 64 << 30, Reserved: true},
-		"waiting for quota: 3 CPUs in queue a, for pods not created yet. 4 of the queue's 6 are in use. The job can start once 1 CPU is released. To start sooner, ask for less, or raise muster.sh/max-expected.": {
+		"waiting for quota: 3 CPUs in queue a, for pods not created yet. 4 of the queue's 6 are in use. At least 1 CPU must be released. To start sooner, ask for less, or raise muster.sh/max-expected.": {
 			Queue: "a", Part: queue.Expected, Resource: "cpu", Asked: 3000, Used: 4000, Limit: 6000},
 		"waiting for quota: an earlier job needs GPUs in queue a. Wait until the earlier job has started, or reduce its request.": {
 			Queue: "a", Resource: gpu, Behind: true},

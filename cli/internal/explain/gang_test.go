@@ -41,12 +41,12 @@ Status      NoRoom for 41m
 			Queue: "vision", Minimum: 4, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets a reserved time"},
 			Verdict: explainv1.Verdict{
 				Code: "OverQuota", Summary: "waiting for quota: 16 GPUs in queue vision", Since: ago(58 * time.Minute),
-				Evidence: []string{"40 of the queue's 48 are in use."}, Cure: "The job can start once 8 are released. To start sooner, ask for less, or raise capability.",
+				Evidence: []string{"40 of the queue's 48 are in use."}, Cure: "At least 8 must be released. To start sooner, ask for less, or raise capability.",
 			},
 		}, `Waiting for quota: 16 GPUs in queue vision.
 
 Start time  unknown: other jobs must first release quota or capacity
-Fix         The job can start once 8 are released. To start sooner, ask for less, or raise capability.
+Fix         At least 8 must be released. To start sooner, ask for less, or raise capability.
 Details     40 of the queue's 48 are in use.
 Gang size   4 pods must start together
 Queue       vision

@@ -264,7 +264,7 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 	v := result.Verdict
 	summary := cmp.Or(v.Summary, v.Message)
 	unknown := cmp.Or(result.WhyNoEstimate, "it depends on jobs whose start or end cannot be predicted")
-	start := cmp.Or(result.Estimate, &explainv1.Start{Unknown: unknown})
+	start := cmp.Or(result.Estimate, &explainv1.Start{Unknown: unknown, WhyNoEstimate: result.WhyNoEstimate})
 	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v, Start: start}
 	return append(append(t.Sentence(toneOfVerdict(v), summary), ""), t.Lines(gangDetails(g))...)
 }
