@@ -3,6 +3,8 @@
 image:
   # The image that you have pushed. The tag defaults to the version of the chart.
   repository: registry.example.com/muster
+  # An upgrade to an image that cannot be pulled stops no component.
+  checkBeforeUpgrade: true
 # For a private registry, name a Secret in the namespace of the release:
 # imagePullSecrets: [{name: registry}]
 
