@@ -206,6 +206,10 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			return f
 		}
 	}
+	if g.windowsBehind(refusal) != nil {
+		f.Verdict = g.awaitsGuaranteedNodes(refusal)
+		return f
+	}
 	if refusal != nil {
 		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: m.describeRefusal(g, refusal)}
 		if refusal.Behind {

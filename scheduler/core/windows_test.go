@@ -524,3 +524,20 @@ func TestARunningGangNamesTheWindowThatWillEvictIt(t *testing.T) {
 		t.Errorf("a job that ends in time got %s", r.Verdict)
 	}
 }
+
+func TestAGangThatAGuaranteeRulesOutOnlyDuringAWindowWaitsForItsEnd(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 8, 8)
+	s.queues(queue.Spec{Name: "nlp", Weight: 1, Guarantee: resource.Vector{}.With(gpu, 8)}, queue.Spec{Name: "vision", Weight: 1, Backfill: true})
+	end := s.addWindow(time.Minute, 2*time.Hour, nil, "n0", "n1").End
+	s.run(2 * time.Minute)
+	w := workload{name: "w", queue: "vision", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 8), "n2", "n3"), runtime: time.Hour}
+	predicted, waiting := s.predict(&w).Verdict, s.submit(w)
+	r, _ := s.Machine.Record(waiting.id())
+	if predicted.Code != gang.InWindow || r.Verdict.Code != gang.InWindow || estimates(s.World)[waiting.id()].At.Sub(end).Abs() > time.Minute {
+		t.Errorf("got %s and %s, with the start %+v", predicted, r.Verdict, estimates(s.World)[waiting.id()])
+	}
+	s.wantMessage(s.submit(workload{name: "all", queue: "vision", minimum: 4, replicas: 4, shape: withGPUs(1, 8)}), "can't start")
+	s.run(2 * time.Hour)
+	s.want(2, 0)
+}

@@ -218,7 +218,7 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 		return
 	}
 	switch found, isSimulated := s.of[r.Gang]; {
-	case found.Missing == estimate.NoEnd && (r.Verdict.Code == gang.NoRoom || r.Verdict.Code == gang.InWindow): // The verdict is more exact.
+	case found.Missing == estimate.NoEnd && r.Verdict.Code == gang.InWindow: // The verdict is more exact.
 	case found.Missing != "":
 		start.WhyNoEstimate = whyMissing[found.Missing]
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.

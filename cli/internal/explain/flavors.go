@@ -11,7 +11,11 @@ import (
 // addFlavors adds a row for each flavor in which a gang runs or can start.
 func addFlavors(f *output.Details, g *explainv1.Gang) {
 	for i := range g.Flavors {
-		f.Add("Flavor "+g.Flavors[i].Flavor, predictionText(&g.Flavors[i].Prediction))
+		p := g.Flavors[i].Prediction
+		if len(g.Flavors) == 1 && g.Start != nil && g.Start.Likely != nil { // The simulation has the better time.
+			p.Estimate = nil
+		}
+		f.Add("Flavor "+g.Flavors[i].Flavor, predictionText(&p))
 	}
 	pods := map[string]int{}
 	for _, s := range g.Slots {

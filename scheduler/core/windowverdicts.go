@@ -1,0 +1,156 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/window"
+)
+
+// closedWindows returns the windows that keep a gang off nodes which suit it by a time, earliest first.
+func closedWindows(m *Machine, g *group, at time.Time) (closed []*window.Window) {
+	if len(m.windows.Current) == 0 {
+		return nil
+	}
+	s := g.stay()
+	for _, node := range m.reachOf(g).Nodes(m.book) {
+		for _, w := range m.windows.On(node) {
+			if s.IsClosed(w, at) && !slices.Contains(closed, w) {
+				closed = append(closed, w)
+			}
+		}
+	}
+	slices.SortStableFunc(closed, byStart)
+	return closed
+}
+
+// withWindows names the windows that have ruled out nodes in a verdict.
+func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
+	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 {
+		return v
+	}
+	closed := closedWindows(m, g, m.now)
+	if len(closed) == 0 {
+		return v
+	}
+	list := listWindows(closed)
+	worst := closed[len(closed)-1]
+	if i := slices.IndexFunc(closed, g.stay().ExceedsGaps); i >= 0 {
+		worst = closed[i]
+	}
+	evidence, fix := g.describeStayUntil(worst)
+	if v.Code != gang.InWindow {
+		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
+	}
+	if fix == "" && slices.ContainsFunc(closed, func(w *window.Window) bool { return w.End.IsZero() }) {
+		fix = "Ask an administrator when the window will end. The job keeps its position in the queue."
+	}
+	v.Words.Summary, v.Words.Fix = "waiting for nodes that are reserved by the window "+list, fix
+	if v.Unplaceable = g.phase == Waiting && exceedsAllGaps(g, closed); v.Unplaceable {
+		v.Words.Summary = "can't start: it does not fit between the occurrences of the window " + list
+		v.Words.Fix = "Waiting does not help. Declare a shorter runtime, use other nodes, or use a queue with a preemption notice."
+	}
+	return v.Add(evidence...)
+}
+
+// windowsBehind returns the active maintenance windows if the guarantees of other queues rule out a gang only until their nodes
+// return. r can be nil.
+func (g *group) windowsBehind(r *queue.Refusal) (active []*window.Window) {
+	if r == nil || !r.Never || !r.OfCluster() || len(g.windows.Current) == 0 {
+		return nil
+	}
+	missing := r.Used + r.Asked - r.Limit
+	for _, row := range g.book.Empty().Rows {
+		on := g.windows.On(row.Node.Name)
+		if i := slices.IndexFunc(on, func(w *window.Window) bool { return w.State == window.Active && len(w.Queues) == 0 }); i >= 0 {
+			if missing -= row.Node.Quota(row.Free).Get(r.Resource); !slices.Contains(active, on[i]) {
+				active = append(active, on[i])
+			}
+		}
+	}
+	if missing > 0 {
+		return nil
+	}
+	return active
+}
+
+// awaitsGuaranteedNodes returns the verdict for a refusal for which windowsBehind finds windows.
+func (g *group) awaitsGuaranteedNodes(r *queue.Refusal) gang.Verdict {
+	return gang.Verdict{Code: gang.InWindow, Queue: g.queueName(), Words: gang.Words{
+		Summary:  "waiting for the end of the window " + listWindows(g.windowsBehind(r)),
+		Evidence: []string{"Until then, the guarantees of other queues leave only " + resource.Describe(r.Resource, max(r.Limit-r.Used, 0)) + "."},
+		Fix:      "Wait, or request less.",
+	}}
+}
+
+// describeLaterWindows names the windows that close nodes to a waiting gang between now and its expected start, and the reservations
+// that could let it start sooner.
+func describeLaterWindows(m *Machine, g *group, start time.Time) (sentences []string) {
+	s := g.stay()
+	later := slices.DeleteFunc(closedWindows(m, g, start), func(w *window.Window) bool { return s.IsClosed(w, m.now) })
+	if len(later) > 0 {
+		sentences = []string{"Before its start, some of its nodes are reserved by the window " + listWindows(later) + "."}
+	}
+	if g.overCap() != nil { // A reservation lifts no limit.
+		return sentences
+	}
+	own := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
+		isTooLate := !start.IsZero() && w.Start.After(start)
+		return w.State != window.Upcoming || !s.Owns(w) || isTooLate
+	})
+	if slices.SortStableFunc(own, byStart); len(own) > 0 {
+		sentences = append(sentences, "It can start sooner in its queue's reservation "+listWindows(own)+", which estimates ignore.")
+	}
+	return sentences
+}
+
+func byStart(a, b *window.Window) int { return a.Start.Compare(b.Start) }
+
+func listWindows(all []*window.Window) string {
+	if more := len(all) - 1; more > 0 {
+		return fmt.Sprintf("%s and %d more", all[0], more)
+	}
+	return all[0].String()
+}
+
+// exceedsAllGaps reports whether none of the windows ever opens its nodes to a gang.
+func exceedsAllGaps(g *group, closed []*window.Window) bool {
+	s := g.stay()
+	return len(closed) > 0 && !slices.ContainsFunc(closed, func(w *window.Window) bool { return !s.ExceedsGaps(w) })
+}
+
+// describeStayUntil explains why a waiting gang cannot use the time before a window, and how it could.
+func (g *group) describeStayUntil(w *window.Window) (evidence []string, fix string) {
+	s := g.stay()
+	if s.LeavesAt(w).Sub(g.now) > 2*booking.Startup {
+		fix = "If the job ends before the window, declare its runtime in muster.sh/runtime. Otherwise it starts after the window."
+	}
+	switch {
+	case g.phase == Waiting && s.ExceedsGaps(w):
+		return []string{"The window " + w.Name + " recurs after " + gang.Duration(w.LongestGap()) + ", which is too short for the job."}, ""
+	case g.phase != Waiting || w.State != window.Upcoming:
+		return nil, ""
+	case g.decl.RunsForever, g.decl.IsVM:
+		return []string{"It does not end by itself, so it would still run when the window begins."}, ""
+	case s.Runtime > 0:
+		runtime, margin := gang.Duration(s.Runtime.Round(time.Second)), gang.Duration(booking.Startup+window.Grace+s.Notice)
+		return []string{"Its runtime of " + runtime + ", plus " + margin + " to start and stop, does not end before the window."}, ""
+	}
+	return []string{"Its runtime is unknown, so it could still run when the window begins."}, fix
+}
+
+// startAfterWindows describes the start of a gang that waits for windows to end. The gang has no booking until then.
+func startAfterWindows(m *Machine, g *group) *Start {
+	switch closed := closedWindows(m, g, m.now); {
+	case exceedsAllGaps(g, closed):
+		return &Start{Unknown: "it does not fit between two occurrences of a window"}
+	case len(closed) == 1 && !closed[0].End.IsZero():
+		return &Start{Unknown: "it cannot start before " + window.FormatTime(closed[0].End)}
+	}
+	return &Start{Unknown: "it waits for the end of a maintenance window or a reservation"}
+}
