@@ -101,7 +101,7 @@ func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {
 func TestANodeCanBeInSeveralPartitions(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,cpus,partition\n0,600,8,a\n0,600,8,b\n"},
 		"--nodes 1:cpu=8,partition=a,partition=b --nodes 1:cpu=8")
-	requireAll(t, text, "Muster 5.0 min", "no job can use 1 node")
+	requireAll(t, text, "Muster 5.0 min", "1 node is in no job's partition")
 }
 
 func TestJobsThatExceedTheirTimeLimitsEnd(t *testing.T) {
@@ -117,7 +117,7 @@ func TestJobsThatExceedTheirTimeLimitsEnd(t *testing.T) {
 func TestAJobFromBeforeTheExportedPeriodDoesNotDiluteTheUtilization(t *testing.T) {
 	const jobs = "submit,duration,gpus\n0,1003600,4\n996400,3600,4\n1000000,3600,4\n1003600,3600,4\n"
 	text, _ := evaluate(t, map[string]string{"jobs.csv": jobs}, "--nodes 1:gpu=8")
-	requireAll(t, text, "4 jobs in 12 days", "100 %", "the utilization covers the last 60 min")
+	requireAll(t, text, "4 jobs submitted in 12 days", "100 %", "the utilization covers the last 60 min")
 }
 
 func TestRoundedTimesInAShortHistoryDoNotExceedTheCapacity(t *testing.T) {

@@ -219,11 +219,12 @@ func (r *replayer) countStuck() {
 func unreachableNodes(h *trace.History, s *site, known partitions) (count int) {
 	used := map[string]bool{}
 	for i := range h.Jobs {
-		partition := h.Jobs[i].Partition
-		if _, isKnown := known[partition]; !isKnown || partition == "" {
-			return 0
+		if partition := h.Jobs[i].Partition; known[partition] != nil {
+			used[partition] = true
 		}
-		used[partition] = true
+	}
+	if len(used) == 0 || used[""] {
+		return 0
 	}
 	for i := range s.nodes {
 		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.nodes[i].Labels)), func(partition string) bool { return used[partition] }) {

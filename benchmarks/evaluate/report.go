@@ -51,7 +51,7 @@ var ignored = []string{
 func newReport(file string, h *trace.History, all []*series, omitted []string) *report {
 	jobs, u := comparableJobs(all), usageOf(h)
 	r := &report{
-		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " in " + formatWait(u.from+u.period), Resource: u.name(),
+		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " submitted in " + formatWait(u.from+u.period), Resource: u.name(),
 		Notes:   h.Notes(),
 		Ignored: ignored, All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
 	}
@@ -97,8 +97,8 @@ func (r *report) addSeries(s *series, u usage) {
 		r.Notes = append(r.Notes, s.name+": added "+nodes)
 	}
 	if s.unreachable > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s: no job can use %s, which only change the shares of the queues: check their partition",
-			s.name, gang.Plural(s.unreachable, "node", "nodes")))
+		r.Notes = append(r.Notes, fmt.Sprintf("%s: %s in no job's partition, and can still change the shares of the queues",
+			s.name, gang.Plural(s.unreachable, "node is", "nodes are")))
 	}
 	if len(s.undeclared) > 0 {
 		r.Notes = append(r.Notes, s.name+": these queues are not in the file of queues, and get the weight 1: "+list(s.undeclared))

@@ -164,7 +164,7 @@ func (u usage) in(s *series) utilization {
 // formatWait formats a duration with two or three significant digits.
 func formatWait(d time.Duration) string {
 	unit, name := unitFor(d)
-	if value := float64(d) / float64(unit); d > 0 && value < 10 {
+	if value := float64(d) / float64(unit); value >= .05 && value < 10 {
 		return fmt.Sprintf("%.1f %s", value, name)
 	}
 	return fmt.Sprintf("%d %s", d.Round(unit)/unit, name)

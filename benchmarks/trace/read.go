@@ -233,7 +233,7 @@ func (r *reader) readTimes(j *record) {
 }
 
 func (r *reader) readSize(j *Job) {
-	count := func(c column) float64 { return value(r, c, "a number", r.parseCount) }
+	count := func(c column) float64 { return value(r, c, "a number of at least 0", r.parseCount) }
 	listed := value(r, tres, "a list such as cpu=4,mem=16G,gres/gpu=1", parseTRES)
 	devices := cmp.Or(count(gpus), listed[gpus])
 	j.GPUs, j.Pods = int(math.Ceil(devices)), int(math.Ceil(cmp.Or(count(pods), listed[pods])))

@@ -148,7 +148,7 @@ func TestEveryFormOfATableGivesTheSameJobs(t *testing.T) {
 func TestAFaultyRowIsCountedWithItsReason(t *testing.T) {
 	const valid = "submit,start,end,gpus,memory\n1,2,3,1,1Gi\n"
 	for row, want := range map[string]string{
-		"1,2,3,two,1Gi":    `gpus is not a number (line 3: "two")`,
+		"1,2,3,two,1Gi":    `gpus is not a number of at least 0 (line 3: "two")`,
 		"1,2,3,-1,1Gi":     "gpus is not a number",
 		"1,2,3,1e99,1Gi":   "gpus is not a number",
 		"1,2,3,1,16":       "memory is not a size",
