@@ -29,7 +29,7 @@ type series struct {
 	total resource.Vector
 	gpu   string
 	nodes int
-	// copies is site.copies.
+	// copies describes the nodes that were added by a count.
 	copies []string
 	// stuck counts the jobs that never start, and adjusted those that differ from the history.
 	stuck, adjusted trace.Tally

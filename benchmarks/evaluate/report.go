@@ -51,9 +51,9 @@ var ignored = []string{
 func newReport(file string, h *trace.History, all []*series, omitted []string) *report {
 	jobs, u := comparableJobs(all), usageOf(h)
 	r := &report{
-		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " submitted in " + formatWait(u.from+u.period), Resource: u.name(),
-		Notes:   h.Notes(),
-		Ignored: ignored, All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
+		File: file, Extent: gang.Plural(len(h.Jobs), "job", "jobs") + " submitted in " + formatWait(u.from+u.period),
+		Resource: u.name(), Notes: h.Notes(), Ignored: ignored,
+		All: summarize("all jobs", jobs, all), Queues: byQueue(h, jobs, all), Sizes: bySize(h, jobs, all),
 	}
 	if !h.Began.IsZero() {
 		r.Extent += " from " + h.Began.Format(time.DateOnly)

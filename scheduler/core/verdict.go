@@ -244,7 +244,13 @@ func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
 
 // reason returns a gang's verdict without the details that are expensive to compute.
 func (m *Machine) reason(g *group) gang.Verdict {
-	switch code, overCap := g.verdictCode(), g.overCap(); {
+	code := g.verdictCode()
+	if code == gang.AtLimit || code == gang.NeverInQueue {
+		if r := g.overCap(); r != nil {
+			return capVerdict(r, g.queueName()).Add(g.describeSecondCap(r)...)
+		}
+	}
+	switch {
 	case code == g.refused.Code:
 		return g.refused
 	case code == gang.Collecting:
@@ -278,8 +284,6 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		return gang.Verdict{Code: code, Queue: name, Detail: g.deniedReason(), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}
 	case code == gang.BackedOff:
 		return gang.Verdict{Code: code, Queue: g.queueName(), Words: g.explainBackoff()}
-	case (code == gang.AtLimit || code == gang.NeverInQueue) && overCap != nil:
-		return capVerdict(overCap, g.queueName()).Add(g.describeSecondCap(overCap)...)
 	case g.isUnplaceable() && (code == gang.NoRoom || code == gang.OverQuota || code == gang.Vetoed): // capacity and quota are irrelevant
 		v := g.unplaceable
 		v.Code, v.Queue = code, g.queueName()

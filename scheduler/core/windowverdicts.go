@@ -61,13 +61,14 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 // windowsBehind returns the active maintenance windows if the guarantees of other queues rule out a gang only until their nodes
 // return. r can be nil.
 func (g *group) windowsBehind(r *queue.Refusal) (active []*window.Window) {
-	if r == nil || !r.Never || !r.OfCluster() || len(g.windows.Current) == 0 {
+	isActive := func(w *window.Window) bool { return w.State == window.Active && len(w.Queues) == 0 }
+	if r == nil || !r.Never || !r.OfCluster() || !slices.ContainsFunc(g.windows.Current, isActive) {
 		return nil
 	}
 	missing := r.Used + r.Asked - r.Limit
 	for _, row := range g.book.Empty().Rows {
 		on := g.windows.On(row.Node.Name)
-		if i := slices.IndexFunc(on, func(w *window.Window) bool { return w.State == window.Active && len(w.Queues) == 0 }); i >= 0 {
+		if i := slices.IndexFunc(on, isActive); i >= 0 {
 			if missing -= row.Node.Quota(row.Free).Get(r.Resource); !slices.Contains(active, on[i]) {
 				active = append(active, on[i])
 			}
