@@ -70,7 +70,8 @@ func splits(kinds []nodeKind, job resource.Vector, gpu string) (pods []int64) {
 // podOf returns one of the equal pods of a job. It rounds up to whole GPUs.
 func podOf(job resource.Vector, gpu string, pods int64) resource.Vector {
 	whole := resource.FromWhole(gpu, 1)
-	return resource.Vector{MilliCPU: job.MilliCPU / pods, Memory: job.Memory / pods, Pods: 1}.With(gpu, divideUp(job.Get(gpu), pods*whole)*whole)
+	pod := resource.Vector{MilliCPU: job.MilliCPU / pods, Memory: job.Memory / pods, Pods: 1}
+	return pod.With(gpu, divideUp(job.Get(gpu), pods*whole)*whole)
 }
 
 // fits reports whether the pods of a job fit empty nodes.

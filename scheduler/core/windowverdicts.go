@@ -82,9 +82,10 @@ func (g *group) windowsBehind(r *queue.Refusal) (active []*window.Window) {
 
 // awaitsGuaranteedNodes returns the verdict for a refusal for which windowsBehind finds windows.
 func (g *group) awaitsGuaranteedNodes(r *queue.Refusal) gang.Verdict {
+	left := resource.Describe(r.Resource, max(r.Limit-r.Used, 0))
 	return gang.Verdict{Code: gang.InWindow, Queue: g.queueName(), Words: gang.Words{
 		Summary:  "waiting for the end of the window " + listWindows(g.windowsBehind(r)),
-		Evidence: []string{"Until then, the guarantees of other queues leave only " + resource.Describe(r.Resource, max(r.Limit-r.Used, 0)) + "."},
+		Evidence: []string{"Until then, the guarantees of other queues leave only " + left + "."},
 		Fix:      "Wait, or request less.",
 	}}
 }

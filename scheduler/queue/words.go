@@ -189,7 +189,7 @@ func (t *Tree) keptShare(n *node, name string) int64 {
 	return max(part(available, own, all), n.guarantee().Get(name))
 }
 
-// hasReclaimers reports whether another queue may reclaim from a queue. An ancestor that is not reclaimable stops only the queues outside it.
+// hasReclaimers reports whether another queue may reclaim from a queue. A non-reclaimable ancestor stops only the queues outside it.
 func (n *node) hasReclaimers() bool {
 	return n.parent != nil && !n.NotReclaimable && (len(n.parent.children) > 1 || n.parent.hasReclaimers())
 }
