@@ -109,7 +109,8 @@ test-binaries: setup build demo-spark $(TESTS)
 suites: ## list the suites of slow tests
 	@$(RUNNER) suite --list
 
-suite: STRICT ?= 1
+# Without "export", make stops passing the STRICT of its environment to any recipe.
+suite: export STRICT ?= 1
 suite: ## run suites of slow tests (NAME=spark, NAME="spark jobs" or NAME=all)
 	@$(RUNNER) suite --list $(NAME)
 	@[ "$(NAME)" ] || { echo "NAME is not set: use one of the commands above" >&2; exit 2; }

@@ -328,7 +328,7 @@ suites:
       benchmarks/fleet: [TestTheSchedulersWorkGrowsLinearly]
       benchmarks/losses: [TestWorkIsRepeatedOnlyIfTheNoticeIsTooShort]
       benchmarks/operator: [TestASmallRun]
-      benchmarks/trial: [TestASmallContest, TestASmallReplay, TestASmallRun]
+      benchmarks/trial: [TestASmallContest, TestASmallReplay, TestASmallRun, TestPoolsAndAGuaranteeInASmallContest]
 
   - name: race
     about: the tests of every package with the race detector

@@ -52,7 +52,7 @@ func TestTraceFiles(t *testing.T) {
 		"rounded up":             {header + "0,25,60,a\n0,12,60,a", "1 of 2 jobs get additional GPUs"},
 		"no large gang":          {header + "0,1,60,a", "runtime 0s 0s 0s – 1 4"},
 		"accelerated":            {header + "0,1,60,a", "accelerated by a factor of 60."},
-		"another form":           {"Jobs\rGPUs;Duration;Arrival\r1;60;0\rx;60;0\r", `skipped 1 row: GPUs is not a number (line 4: "x")`},
+		"another form":           {"Jobs\rGPUs;Duration;Arrival\r1;60;0\rx;60;0\r", `skipped 1 row: GPUs is not a number of at least 0 (line 4: "x")`},
 		"empty":                  {header, "has no jobs"},
 		"too wide":               {header + "0,1000000,1,a", "skipped 1 row: the job has more than 16384 GPUs"},
 	} {
