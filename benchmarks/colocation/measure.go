@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/benchmarks/meter"
 )
 
 // setup is one of the compared situations.
@@ -36,8 +37,6 @@ const (
 	figures
 )
 
-func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
-
 func (b *bench) measureLatency(ctx context.Context) error {
 	setups := setups
 	if b.alternatives {
@@ -61,15 +60,15 @@ func (b *bench) measureLatency(ctx context.Context) error {
 	for i, s := range setups {
 		fmt.Fprint(table, s.name)
 		for _, values := range all[i] {
-			fmt.Fprintf(table, "\t%.2f", median(values))
+			fmt.Fprintf(table, "\t%.2f", meter.Median(values))
 		}
 		fmt.Fprintln(table)
 	}
 	alone, without := &all[0], &all[1]
 	for i := 2; i < len(setups); i++ {
 		fmt.Fprintf(table, "%s: %.0f %% of the increase of p99 remains, and batch work uses %.0f %% of the otherwise idle CPU\n", setups[i].name,
-			100*(median(all[i][p99])-median(alone[p99]))/(median(without[p99])-median(alone[p99])),
-			100*median(all[i][batchCPU])/median(alone[idleCPU]))
+			100*(meter.Median(all[i][p99])-meter.Median(alone[p99]))/(meter.Median(without[p99])-meter.Median(alone[p99])),
+			100*meter.Median(all[i][batchCPU])/meter.Median(alone[idleCPU]))
 	}
 	return table.Flush()
 }
@@ -113,6 +112,6 @@ func (b *bench) measureSpikes(ctx context.Context) error {
 		delays = append(delays, time.Since(started).Seconds())
 	}
 	_, err := fmt.Fprintf(b.out, "from a load spike to reported throttling: median %.1f s, longest %.1f s\n",
-		median(delays), slices.Max(delays))
+		meter.Median(delays), slices.Max(delays))
 	return err
 }

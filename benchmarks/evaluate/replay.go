@@ -180,26 +180,25 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	}
 	// A job with more pods than the cluster has never starts, however many they are.
 	j.Pods = int(min(max(int64(j.Pods), 1), r.total.Pods+1, maxPodsOfJob))
-	pods := int64(j.Pods)
-	if j.GPUs = int(divideUp(int64(from.GPUs), pods)); j.GPUs*j.Pods > from.GPUs {
+	j.Request = podOf(all, r.gpu, int64(j.Pods))
+	if j.GPUs = int(j.Request.Get(r.gpu) / resource.FromWhole(r.gpu, 1)); j.GPUs*j.Pods > from.GPUs {
 		r.adjusted.Add("the job gets more GPUs, so that all its pods have the same size", "")
 	}
-	j.Request = podOf(all, r.gpu, pods)
 	return j
 }
 
 // countPods returns the number of pods of a job that states none: the first split that fits the nodes, if there is one.
 func (r *replayer) countPods(job resource.Vector, partition string) int64 {
-	firstThatFits := func(kinds []nodeKind, choices []int64) int64 {
-		fitsNodes := func(pods int64) bool { return fits(kinds, podOf(job, r.gpu, pods), pods) }
-		return choices[max(slices.IndexFunc(choices, fitsNodes), 0)]
-	}
 	first, own := r.first.kindsFor(partition), r.own.kindsFor(partition)
-	original := firstThatFits(first, splits(first, job, r.gpu))
-	pods := firstThatFits(own, append([]int64{original}, splits(own, job, r.gpu)...))
-	if pods != original {
-		r.adjusted.Add("the job is divided into other pods than in the first replay, because those do not fit", "")
+	original, _ := firstSplit(first, job, r.gpu)
+	if fits(own, podOf(job, r.gpu, original), original) {
+		return original
 	}
+	pods, found := firstSplit(own, job, r.gpu)
+	if !found {
+		return original
+	}
+	r.adjusted.Add("the job is divided into other pods than in the first replay, because those do not fit", "")
 	return pods
 }
 

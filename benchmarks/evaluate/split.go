@@ -67,6 +67,13 @@ func splits(kinds []nodeKind, job resource.Vector, gpu string) (pods []int64) {
 	return append(pods, wasteful...)
 }
 
+// firstSplit returns the first split of a job that fits empty nodes. If none fits, it returns the first split and false.
+func firstSplit(kinds []nodeKind, job resource.Vector, gpu string) (int64, bool) {
+	choices := splits(kinds, job, gpu)
+	i := slices.IndexFunc(choices, func(pods int64) bool { return fits(kinds, podOf(job, gpu, pods), pods) })
+	return choices[max(i, 0)], i >= 0
+}
+
 // podOf returns one of the equal pods of a job. It rounds up to whole GPUs.
 func podOf(job resource.Vector, gpu string, pods int64) resource.Vector {
 	whole := resource.FromWhole(gpu, 1)

@@ -45,7 +45,7 @@ func summarize(name string, jobs []int, all []*series) group {
 		for k, i := range jobs {
 			values[k], sum = s.waits[i], sum+float64(s.waits[i])
 		}
-		w := waits{Mean: time.Duration(sum / float64(max(len(jobs), 1))), Median: median(values), P95: meter.Quantile(values, .95)}
+		w := waits{Mean: time.Duration(sum / float64(max(len(jobs), 1))), Median: meter.Median(values), P95: meter.Quantile(values, .95)}
 		if n > 0 {
 			w.IsMeanWorse, w.IsP95Worse = isWorse(g.Waits[n-1].Mean, w.Mean), isWorse(g.Waits[n-1].P95, w.P95)
 		}
@@ -96,14 +96,6 @@ func bySize(h *trace.History, jobs []int, all []*series) (groups []group) {
 		}
 	}
 	return groups
-}
-
-func median(values []time.Duration) time.Duration {
-	if len(values) == 0 {
-		return 0
-	}
-	sorted := slices.Sorted(slices.Values(values))
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
 // utilization holds the percentage of the cluster that jobs used in consecutive intervals.

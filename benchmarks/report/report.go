@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"muster.sh/muster/benchmarks/contender"
+	"muster.sh/muster/benchmarks/meter"
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/benchmarks/trial"
 )
@@ -193,9 +194,7 @@ func spreadOf(results []trial.Result, value func(trial.Result) float64) Spread {
 }
 
 func spread(values []float64) Spread {
-	slices.Sort(values)
-	n := len(values)
-	return Spread{Median: (values[(n-1)/2] + values[n/2]) / 2, Min: values[0], Max: values[n-1]}
+	return Spread{Median: meter.Median(values), Min: slices.Min(values), Max: slices.Max(values)}
 }
 
 // compare sets the Floor and Peer ratios in each row of a table.

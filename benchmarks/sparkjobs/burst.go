@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster.sh/muster/benchmarks/meter"
 )
 
 // burst returns the scenario in which n applications are submitted at once to a cluster with capacity for half of
@@ -64,14 +66,14 @@ func burstFigures(submitted time.Time, all pods, results map[string]time.Time) [
 		handovers = append(handovers, bound-toResult[k])
 	}
 	figures := []figure{
-		{"submission to first task, median", median(toTask)},
+		{"submission to first task, median", meter.Median(toTask)},
 		{"submission to first task, last", slices.Max(toTask)},
-		{"result to next driver bound, median", median(handovers)},
+		{"result to next driver bound, median", meter.Median(handovers)},
 		{"submission to result, last", slices.Max(toResult)},
-		{"submission to result, median", median(toResult)},
+		{"submission to result, median", meter.Median(toResult)},
 	}
 	for i, step := range paths[0] {
-		figures = append(figures, figure{step.name, median(column(paths, i))})
+		figures = append(figures, figure{step.name, meter.Median(column(paths, i))})
 	}
 	return figures
 }

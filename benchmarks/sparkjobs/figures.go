@@ -1,9 +1,6 @@
 package sparkjobs
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // figure is one measured duration.
 type figure struct {
@@ -39,10 +36,4 @@ func column(lists [][]figure, i int) []time.Duration {
 		values = append(values, figures[i].value)
 	}
 	return values
-}
-
-// median returns the median of at least one duration.
-func median(values []time.Duration) time.Duration {
-	sorted := slices.Sorted(slices.Values(values))
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"text/tabwriter"
+
+	"muster.sh/muster/benchmarks/meter"
 )
 
 // outcome holds the rounds of one stack in one scenario.
@@ -24,7 +26,7 @@ func (o outcome) cell(i int) string {
 	case 1:
 		return fmt.Sprintf("%.2f", values[0].Seconds())
 	}
-	return fmt.Sprintf("%.2f (%.2f to %.2f)", median(values).Seconds(), slices.Min(values).Seconds(), slices.Max(values).Seconds())
+	return fmt.Sprintf("%.2f (%.2f to %.2f)", meter.Median(values).Seconds(), slices.Min(values).Seconds(), slices.Max(values).Seconds())
 }
 
 // writeReport prints the table of a scenario, with one column for each stack.

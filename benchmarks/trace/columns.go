@@ -19,7 +19,6 @@ const (
 	end
 	duration
 	timeLimit
-	timeLimitMinutes
 	gpus
 	cpus
 	memory
@@ -35,24 +34,23 @@ const (
 
 // columnNames lists the names of each column, in order of preference. Letter case, spaces and punctuation do not matter.
 var columnNames = map[column][]string{
-	eligible:         {"eligible"},
-	submit:           {"submit", "submit_time", "submitted", "submitted_at", "submission", "created", "created_at", "arrival", "arrival_s"},
-	start:            {"start", "start_time", "started", "started_at", "start_s"},
-	end:              {"end", "end_time", "ended", "ended_at", "finished", "finished_at", "finish_time", "end_s"},
-	duration:         {"duration", "duration_s", "ElapsedRaw", "elapsed", "runtime"},
-	timeLimit:        {"time_limit", "time_limit_s", "declared_runtime"},
-	timeLimitMinutes: {"TimelimitRaw"},
-	gpus:             {"gpus", "gpu", "num_gpus", "gpu_num", "gpu_count", "ngpus", "nvidia.com/gpu"},
-	cpus:             {"cpus", "cpu", "AllocCPUS", "NCPUS", "ReqCPUS", "num_cpus", "cpu_num", "cpu_count"},
-	memory:           {"memory", "mem"},
-	tres:             {"AllocTRES", "ReqTRES"},
-	pods:             {"pods", "nodes", "NNodes", "AllocNodes", "num_nodes", "node_num"},
-	queue:            {"queue", "account", "team", "project", "namespace"},
-	user:             {"user", "user_name"},
-	partition:        {"partition"},
-	application:      {"application", "model", "JobName"},
-	jobID:            {"JobID", "JobIDRaw"},
-	state:            {"state", "status"},
+	eligible:    {"eligible"},
+	submit:      {"submit", "submit_time", "submitted", "submitted_at", "submission", "created", "created_at", "arrival", "arrival_s"},
+	start:       {"start", "start_time", "started", "started_at", "start_s"},
+	end:         {"end", "end_time", "ended", "ended_at", "finished", "finished_at", "finish_time", "end_s"},
+	duration:    {"duration", "duration_s", "ElapsedRaw", "elapsed", "runtime"},
+	timeLimit:   {"time_limit", "time_limit_s", "declared_runtime", "TimelimitRaw"},
+	gpus:        {"gpus", "gpu", "num_gpus", "gpu_num", "gpu_count", "ngpus", "nvidia.com/gpu"},
+	cpus:        {"cpus", "cpu", "AllocCPUS", "NCPUS", "ReqCPUS", "num_cpus", "cpu_num", "cpu_count"},
+	memory:      {"memory", "mem"},
+	tres:        {"AllocTRES", "ReqTRES"},
+	pods:        {"pods", "nodes", "NNodes", "AllocNodes", "num_nodes", "node_num"},
+	queue:       {"queue", "account", "team", "project", "namespace"},
+	user:        {"user", "user_name"},
+	partition:   {"partition"},
+	application: {"application", "model", "JobName"},
+	jobID:       {"JobID", "JobIDRaw"},
+	state:       {"state", "status"},
 }
 
 // unitsInNames maps the suffixes of names, as in "Runtime (min)", to units.
@@ -82,7 +80,7 @@ func normalize(name string) string {
 }
 
 func headerOf(names []string) header {
-	h, normalized := header{index: map[column]int{}, units: map[column]string{timeLimitMinutes: "m"}}, make([]string, len(names))
+	h, normalized := header{index: map[column]int{}, units: map[column]string{}}, make([]string, len(names))
 	for i, name := range names {
 		h.names, normalized[i] = append(h.names, strings.TrimSpace(name)), normalize(name)
 	}
@@ -92,6 +90,9 @@ func headerOf(names []string) header {
 				h.index[c] = i
 			}
 		}
+	}
+	if h.has(timeLimit) && normalized[h.index[timeLimit]] == "timelimitraw" { // Unlike ElapsedRaw, it counts minutes.
+		h.units[timeLimit] = "m"
 	}
 	for c, units := range unitsInNames {
 		for i := 0; i < len(names) && !h.has(c); i++ {

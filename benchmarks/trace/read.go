@@ -209,7 +209,7 @@ func (r *reader) readTimes(j *record) {
 	if wasHeld := ready.After(j.submit) && !ready.After(j.start); wasHeld || j.submit.IsZero() {
 		j.submit = ready
 	}
-	j.Declared = cmp.Or(span(timeLimit), span(timeLimitMinutes))
+	j.Declared = span(timeLimit)
 	hasInterval := !j.start.IsZero() && !j.end.IsZero()
 	switch {
 	case j.submit.IsZero():
