@@ -100,6 +100,15 @@ func TestWhatIfKeepsTheCaseOfTheJobName(t *testing.T) {
 	}
 }
 
+func TestWhatIfSaysWhyAWaitForQuotaHasNoStart(t *testing.T) {
+	result := &forecast{}
+	result.Verdict, result.WhyNoEstimate = &explainv1.Verdict{Code: "OverQuota", Summary: "waiting"}, "it waits for services"
+	got := strings.Join((&whatIfOptions{workers: 2}).lines(output.Terminal{}, result), "\n")
+	if !strings.Contains(got, "unknown: it waits for services") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestWaitForQuotaShowsHoldersATimeAndHelpfulChanges(t *testing.T) {
 	at := time.Now().Add(time.Hour)
 	g := &explainv1.Gang{
