@@ -193,3 +193,19 @@ func TestAHypotheticalGangAtTheLimitOfItsQueueHasAnEstimate(t *testing.T) {
 		t.Errorf("got %+v at %s", got, w.Now)
 	}
 }
+
+func TestAGangThatWaitsForServicesIsEstimatedOnceItAlsoLacksQuota(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.queues(queue.Spec{Name: "services"}, queue.Spec{Name: "batch", Backfill: true, Capability: coresOf(4)})
+	service := s.Gangs[s.submit(timed("service", "services", 1, 0, "n0")).id()]
+	service.RunsForever = true
+	s.Declare(service)
+	waits := s.submit(timed("waits", "batch", 4, time.Hour, "n0"))
+	s.submit(timed("runs", "batch", 1, time.Hour, "n1"))
+	s.run(time.Minute)
+	r, _ := s.Machine.Record(waits.id())
+	if e := estimates(s.World)[waits.id()]; r.Verdict.Code != gang.OverQuota || e.Missing != estimate.NoEnd {
+		t.Errorf("got %s, with the estimate %+v", r.Verdict, e)
+	}
+}

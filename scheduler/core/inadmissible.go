@@ -65,12 +65,15 @@ func (m *Machine) checkFitsCluster(g *group) bool {
 // so that no autoscaler adds nodes before the gang has quota.
 func withSizeOfCluster(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	isKnownToFit := g.checks.tooBigIn > 0 && g.checks.tooBigIn == m.book.Changes().Nodes && !g.checks.tooBig
-	if v.Code != gang.OverQuota && v.Code != gang.AtLimit || v.Unplaceable || isKnownToFit {
+	if v.Code != gang.OverQuota && v.Code != gang.AtLimit && v.Code != gang.NeverInQueue || v.Unplaceable || isKnownToFit {
 		return v
 	}
 	why, big := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request)
 	switch {
 	case !big || why.Unsure || why.Code != gang.TooBig:
+		return v
+	case g.describeUnknownFlavors() != nil || why.RuledOut[gang.SmallGPUs] > 0: // The amount of quota has no meaning.
+	case v.Code == gang.NeverInQueue:
 		return v
 	case m.opts.AskAfter > 0 || why.Temporary || why.LacksLent():
 		return v.Add("With the current nodes, it also " + why.Describe().Summary + ".")
@@ -90,6 +93,13 @@ func (m *Machine) requeueAdmissible() {
 	now := clusterVersion{m.book.Changes().Nodes, m.queues.LimitsVersion()}
 	if now == m.inadmissibleIn {
 		return
+	}
+	if now.nodes != m.inadmissibleIn.nodes {
+		for id, g := range m.groups {
+			if g.shown.cannotStart { // A gang at a limit gets no turn in which to notice a new node.
+				m.reviewed[id] = true
+			}
+		}
 	}
 	m.inadmissibleIn = now
 	for _, id := range ordered.Keys(m.inadmissible) {

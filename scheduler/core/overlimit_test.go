@@ -268,3 +268,19 @@ func TestALimitDoesNotHideThatAGangFitsNoNode(t *testing.T) {
 		})
 	}
 }
+
+func TestTheVerdictBehindALimitIsRepublishedWhenTheGangFitsANewNode(t *testing.T) {
+	for want, spec := range map[string]queue.Spec{"waiting for quota": {Capability: coresOf(6)}, "at most 1 job": {MaxRunning: 1}} {
+		w := coretest.Cluster(1, 4)
+		spec.Name = "other"
+		w.SetQueue(spec)
+		job(w, "runs", 3, inOther(time.Hour))
+		published, _ := publishedVerdicts(w, "podgroup/default/waits")
+		job(w, "waits", 5, inOther(time.Hour))
+		w.Pass(time.Minute)
+		wantLastSummary(t, *published, "can't start")
+		w.Node("new", 4, 64)
+		w.Pass(time.Minute)
+		wantLastSummary(t, *published, want)
+	}
+}

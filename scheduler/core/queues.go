@@ -152,6 +152,7 @@ func (m *Machine) recharge() {
 		m.queues.SetTotal(m.book.ForGangs())
 		m.queues.SetLost(m.book.OnLostNodes())
 		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))
+		m.queues.SetInMaintenance(m.book.InMaintenance())
 	}
 	if isResized || len(recharged) > 0 {
 		m.queues.SetReserved(m.book.Reserved(m.tolerances.tolerate))

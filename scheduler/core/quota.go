@@ -79,7 +79,7 @@ func sameRefusal(a, b *queue.Refusal) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	if a.Never != b.Never || a.Never && a.Limit-a.Used != b.Limit-b.Used {
+	if a.Never != b.Never || a.AwaitsWindow != b.AwaitsWindow || a.Never && a.Limit-a.Used != b.Limit-b.Used {
 		return false
 	}
 	return a.Queue == b.Queue && a.Part == b.Part && a.Resource == b.Resource && a.Asked == b.Asked &&
@@ -88,6 +88,8 @@ func sameRefusal(a, b *queue.Refusal) bool {
 
 func quotaCode(r *queue.Refusal) gang.Code {
 	switch {
+	case r.AwaitsWindow:
+		return gang.InWindow
 	case r.Never:
 		return gang.NeverInQueue
 	case r.OfCap():
@@ -127,14 +129,12 @@ func (g *group) demand(n need) queue.Demand {
 	return d
 }
 
-// describeRefusal explains a lack of quota, unless more quota would not help because no node has the flavor or the GPU size.
-func (m *Machine) describeRefusal(g *group, lacks *queue.Refusal) gang.Words {
-	if unknown := g.describeUnknownFlavors() != nil; unknown || g.hasGPUs() && g.need().sum().HasDeviceMemory() {
-		if why, never := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request); never && (unknown || why.RuledOut[gang.SmallGPUs] > 0) {
-			return why.Describe()
-		}
+// quotaVerdict explains a lack of quota in a queue.
+func quotaVerdict(m *Machine, lacks *queue.Refusal, name string) gang.Verdict {
+	if lacks.AwaitsWindow {
+		return gang.Verdict{Code: gang.InWindow, Queue: name, Words: describeMaintenance(m, lacks)}
 	}
-	return lacks.Words()
+	return gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
 }
 
 // describeHeldQuota returns a note on how much of a gang's missing quota is held for pods that do not exist yet. The

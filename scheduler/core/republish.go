@@ -23,6 +23,8 @@ type shown struct {
 	pod   gang.PodID
 	pause time.Duration
 	next  time.Time
+	// cannotStart is true if the verdict says that waiting does not help.
+	cannotStart bool
 }
 
 // recordUpdate records that a summary was published again, and doubles the interval until the next update.
@@ -42,6 +44,9 @@ func (m *Machine) shouldRepublish(g *group) bool {
 		return false // in the other states the code is sufficient
 	default:
 		v := m.reason(g)
+		if g.shown.cannotStart || g.checks.tooBig {
+			v = withSizeOfCluster(m, g, v)
+		}
 		if v.Code == gang.InWindow { // The summary names the occurrence.
 			v = withWindows(m, g, v)
 		}

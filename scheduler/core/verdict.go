@@ -36,8 +36,6 @@ func (g *group) verdictCode() gang.Code {
 	switch overCap := g.overCap(); {
 	case overCap != nil:
 		return quotaCode(overCap)
-	case g.phase == Waiting && g.windowsBehind(g.quota.lacks) != nil:
-		return gang.InWindow
 	case g.phase == Waiting && g.quota.lacks != nil:
 		return quotaCode(g.quota.lacks)
 	case g.phase == Waiting && !g.attempt.failed:
@@ -288,10 +286,8 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		v := g.unplaceable
 		v.Code, v.Queue = code, g.queueName()
 		return v
-	case code == gang.InWindow && g.windowsBehind(g.quota.lacks) != nil:
-		return g.awaitsGuaranteedNodes(g.quota.lacks)
-	case code == gang.OverQuota, code == gang.NeverInQueue:
-		return g.preferBorrower(gang.Verdict{Code: code, Queue: g.queueName(), Words: m.describeRefusal(g, g.quota.lacks)})
+	case code == gang.OverQuota, code == gang.NeverInQueue, code == gang.InWindow && g.quota.lacks != nil:
+		return g.preferBorrower(quotaVerdict(m, g.quota.lacks, g.queueName()))
 	case code == gang.MakingRoom:
 		return gang.Verdict{Code: code, Words: g.preempts.Words}
 	case g.phase == Waiting && g.attempt.failed, code == gang.Vetoed, code == gang.NotStored:

@@ -206,12 +206,8 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			return f
 		}
 	}
-	if g.windowsBehind(refusal) != nil {
-		f.Verdict = g.awaitsGuaranteedNodes(refusal)
-		return f
-	}
 	if refusal != nil {
-		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: m.describeRefusal(g, refusal)}
+		f.Verdict = quotaVerdict(m, refusal, f.Queue)
 		if refusal.Behind {
 			f.Verdict = g.behind(f.Ahead + 1)
 		} else if m.queues.IsBookable(refusal) {

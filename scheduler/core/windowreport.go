@@ -220,12 +220,12 @@ func (g *group) asOccupant(r *WindowRecord) Occupant {
 		}
 	}
 	o.GoneAt = latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace)
-	switch endsInTime := !s.End.IsZero() && !s.End.After(s.LeavesAt(w)); {
+	switch {
 	case g.isOnNotice():
 		o.GoneAt = g.eviction.notice.Until.Add(window.Grace)
 	case g.phase == Leaving || !g.declared:
 		o.GoneAt = latest(g.eviction.since.Add(window.Grace), w.Start)
-	case endsInTime:
+	case s.EndsBefore(w):
 		o.Fate, o.GoneAt = EndsInTime, s.End
 	case len(o.Pods) > 0 && !slices.ContainsFunc(g.order, (*member).isPresent): // Its workload was deleted.
 		o.Fate = EndsInTime

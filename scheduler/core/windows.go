@@ -296,7 +296,7 @@ func (g *group) describeNextWindow() []string {
 			first = w
 		}
 	}
-	if first == nil || !s.End.IsZero() && !s.End.After(s.LeavesAt(first)) {
+	if first == nil || s.EndsBefore(first) {
 		return nil
 	}
 	return []string{"Unless it ends before, its pods are evicted because " + evictedFor(first) + "."}

@@ -58,36 +58,17 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 	return v.Add(evidence...)
 }
 
-// windowsBehind returns the active maintenance windows if the guarantees of other queues rule out a gang only until their nodes
-// return. r can be nil.
-func (g *group) windowsBehind(r *queue.Refusal) (active []*window.Window) {
-	isActive := func(w *window.Window) bool { return w.State == window.Active && len(w.Queues) == 0 }
-	if r == nil || !r.Never || !r.OfCluster() || !slices.ContainsFunc(g.windows.Current, isActive) {
-		return nil
+// describeMaintenance explains that the guarantees of other queues rule out a gang until the nodes in maintenance return.
+func describeMaintenance(m *Machine, r *queue.Refusal) gang.Words {
+	nodes, summary := nodesByWindow(m), "waiting for the end of a maintenance window"
+	active := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
+		return w.State != window.Active || len(w.Queues) > 0 || nodes[w] == nil
+	})
+	if len(active) > 0 { // The refusal can be older than the windows.
+		summary = "waiting for the end of the window " + listWindows(active)
 	}
-	missing := r.Used + r.Asked - r.Limit
-	for _, row := range g.book.Empty().Rows {
-		on := g.windows.On(row.Node.Name)
-		if i := slices.IndexFunc(on, isActive); i >= 0 {
-			if missing -= row.Node.Quota(row.Free).Get(r.Resource); !slices.Contains(active, on[i]) {
-				active = append(active, on[i])
-			}
-		}
-	}
-	if missing > 0 {
-		return nil
-	}
-	return active
-}
-
-// awaitsGuaranteedNodes returns the verdict for a refusal for which windowsBehind finds windows.
-func (g *group) awaitsGuaranteedNodes(r *queue.Refusal) gang.Verdict {
-	left := resource.Describe(r.Resource, max(r.Limit-r.Used, 0))
-	return gang.Verdict{Code: gang.InWindow, Queue: g.queueName(), Words: gang.Words{
-		Summary:  "waiting for the end of the window " + listWindows(g.windowsBehind(r)),
-		Evidence: []string{"Until then, the guarantees of other queues leave only " + left + "."},
-		Fix:      "Wait, or request less.",
-	}}
+	evidence := "Until then, the guarantees of other queues leave only " + resource.Describe(r.Resource, max(r.Limit-r.Used, 0)) + "."
+	return gang.Words{Summary: summary, Evidence: []string{evidence}, Fix: "Wait, or request less."}
 }
 
 // describeLaterWindows names the windows that close nodes to a waiting gang between now and its expected start, and the reservations

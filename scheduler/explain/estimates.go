@@ -168,7 +168,7 @@ func (e *Estimates) Score(id gang.ID, start time.Time) (estimate.Estimate, bool)
 }
 
 // suppose adds the estimate of a hypothetical gang to a prediction, if simulations have time left.
-func (e *Estimates) suppose(ctx context.Context, snapshot func(*core.Machine) *estimate.Snapshot, p *v1.Prediction) {
+func (e *Estimates) suppose(ctx context.Context, id gang.ID, snapshot func(*core.Machine) *estimate.Snapshot, p *v1.Prediction) {
 	if e == nil {
 		return
 	}
@@ -180,14 +180,7 @@ func (e *Estimates) suppose(ctx context.Context, snapshot func(*core.Machine) *e
 		}
 		return
 	}
-	var id gang.ID
-	simulation, err := e.simulate(ctx, &e.whatIfAllowed, func(m *core.Machine) *estimate.Snapshot {
-		s := snapshot(m)
-		if s != nil {
-			id = s.Only
-		}
-		return s
-	})
+	simulation, err := e.simulate(ctx, &e.whatIfAllowed, snapshot)
 	if err != nil {
 		return
 	}

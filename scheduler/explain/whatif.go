@@ -77,6 +77,7 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 		if err != nil {
 			return nil, err
 		}
+		g.ID = old.Gang
 		predict = func(m *core.Machine) (core.Prediction, bool) {
 			return m.WhatIfInstead(old.Gang, q.Queue, g.Roles, g.Flavors...)
 		}
@@ -103,7 +104,7 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 	}
 	out := predictionOf(&f)
 	if core.AwaitsTurn(f.Verdict.Code) && !f.Verdict.Unplaceable && f.Evicted == "" {
-		a.Estimates.suppose(r.Context(), snapshot, &out)
+		a.Estimates.suppose(r.Context(), g.ID, snapshot, &out)
 	}
 	return &out, nil
 }

@@ -25,10 +25,11 @@ type closedNodes struct {
 
 type closedPool struct {
 	// taints is nil for nodes that are cordoned or not ready.
-	taints []gang.Taint
-	owners []string
-	nodes  int
-	free   resource.Vector
+	taints          []gang.Taint
+	owners          []string
+	isInMaintenance bool
+	nodes           int
+	free            resource.Vector
 }
 
 type closedNode struct {
@@ -86,6 +87,17 @@ func (b *Book) Unusable(isTolerated func([]gang.Taint) bool) resource.Vector {
 	var sum resource.Vector
 	for _, p := range b.closed.pools {
 		if !p.isUsable(isTolerated) {
+			sum = sum.Add(p.free)
+		}
+	}
+	return sum
+}
+
+// InMaintenance returns the part of Unusable that is on the nodes of active maintenance windows.
+func (b *Book) InMaintenance() (sum resource.Vector) {
+	b.refreshStale()
+	for _, p := range b.closed.pools {
+		if p.isInMaintenance {
 			sum = sum.Add(p.free)
 		}
 	}
@@ -151,17 +163,18 @@ func (b *Book) refreshClosed(name string) {
 		return
 	}
 	var taints []gang.Taint
-	if isInMaintenance := isInWindow && len(owners) == 0; row.Node.Ready && !row.Node.Unschedulable && !isInMaintenance {
+	isInMaintenance := isInWindow && len(owners) == 0
+	if row.Node.Ready && !row.Node.Unschedulable && !isInMaintenance {
 		taints = append([]gang.Taint{}, row.Node.Taints...)
 		taints = slices.DeleteFunc(taints, func(t gang.Taint) bool { return t.Effect == gang.PreferNoSchedule })
 	}
 	if len(owners) > 0 { // The queues are charged for the slots.
 		row = b.minusSlots(name, row)
 	}
-	now := closedNode{fmt.Sprint(taints == nil, taints, owners), row.Node.Quota(row.Free.Positive())}
+	now := closedNode{fmt.Sprint(taints == nil, taints, owners, isInMaintenance), row.Node.Quota(row.Free.Positive())}
 	p := c.pools[now.pool]
 	if p == nil {
-		p = &closedPool{taints: taints, owners: owners}
+		p = &closedPool{taints: taints, owners: owners, isInMaintenance: isInMaintenance}
 		c.pools[now.pool] = p
 	}
 	p.nodes, p.free, c.nodes[name] = p.nodes+1, p.free.Add(now.free), now

@@ -21,6 +21,8 @@ type Tree struct {
 	// nominal is the capacity of all nodes that queues share. unusable is the part that no gang can use, and total is
 	// the rest.
 	nominal, unusable, total resource.Vector
+	// inMaintenance is the part of unusable that returns when the maintenance windows end.
+	inMaintenance resource.Vector
 	// reserved is the part of total that is free for some queues only.
 	reserved []ledger.Reserved
 	// lost holds the usage of each queue on deleted nodes, and allLost is the sum.
@@ -182,6 +184,14 @@ func (t *Tree) SetTotal(total resource.Vector) {
 func (t *Tree) SetUnusable(unusable resource.Vector) {
 	if !t.unusable.Equal(unusable) {
 		t.unusable = unusable
+		t.resize()
+	}
+}
+
+// SetInMaintenance sets the part of the unusable capacity that returns when the maintenance windows end.
+func (t *Tree) SetInMaintenance(amount resource.Vector) {
+	if !t.inMaintenance.Equal(amount) {
+		t.inMaintenance = amount
 		t.resize()
 	}
 }

@@ -141,6 +141,9 @@ func (s *Stay) Owns(w *Window) bool { return slices.ContainsFunc(w.Queues, s.IsI
 // LeavesAt returns the time at which the gang must get its notice, so that it is gone when the window begins.
 func (s *Stay) LeavesAt(w *Window) time.Time { return w.Start.Add(-Grace - s.Notice) }
 
+// EndsBefore reports whether the gang is expected to end before it must leave a window's nodes.
+func (s *Stay) EndsBefore(w *Window) bool { return !s.End.IsZero() && !s.End.After(s.LeavesAt(w)) }
+
 // OutlastsFrom returns the time from which the gang's new pods are not expected to end before they must leave.
 func (s *Stay) OutlastsFrom(w *Window) time.Time {
 	switch leaves := s.LeavesAt(w); {
