@@ -34,11 +34,12 @@ func NewCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "evaluate --jobs FILE --nodes NODES", Short: "Replay your own job history through Muster's scheduler", Args: cobra.NoArgs,
 		Long: `Replay a job history on a simulated copy of your cluster, and write a report that compares the waits with the
-observed ones. It needs no cluster. The history is the output of Slurm's sacct or of Muster's GET /v1/jobs, or
-a CSV file with columns such as submit, start, end, gpus, cpus, memory, nodes, queue, user and time_limit.
+observed ones. It needs no cluster. The history is the output of Slurm's sacct, all pages of Muster's GET /v1/jobs,
+or a CSV file with columns such as submit, start, end, gpus, cpus, memory, nodes, queue, user and time_limit.
 
 NODES is the output of "kubectl get nodes -o yaml", or a count with resources. Repeat the flag for each kind of node.
-Without --queues, each queue or Slurm account of the history gets an equal share, and no job is evicted.`,
+Without --queues, each queue or Slurm account of the history gets an equal share. With --queues or
+--compare-queues, all replays evict jobs to reclaim shares: see --reclaim.`,
 		Example: `  sacct -a -X -P -S now-30days -o JobID,JobName,Account,User,Partition,Submit,Eligible,Start,End,Timelimit,AllocTRES > jobs.txt
   muster-bench evaluate --jobs jobs.txt --nodes 16:cpu=64,memory=512Gi,gpu=8,partition=gpu --nodes 40:cpu=96,mem=1Ti,partition=cpu
   muster-bench evaluate --jobs jobs.csv --nodes nodes.yaml --queues queues.yaml --add-nodes 8`,

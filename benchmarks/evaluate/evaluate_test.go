@@ -189,3 +189,10 @@ func TestMistakesAreNamed(t *testing.T) {
 		requireAll(t, text, want)
 	}
 }
+
+func TestQueuesWithoutJobsAndAMissingStartAreNoted(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{
+		"jobs.csv": "submit,duration,cpus,Queue Name\n0,600,8,ml-lab\n", "q.yaml": queueWith("mllab", "weight: 2"),
+	}, "--nodes 1:cpu=8 --queues q.yaml")
+	requireAll(t, text, "is in these queues: mllab", "the weight 1: ml-lab", "no column start")
+}

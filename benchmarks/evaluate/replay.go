@@ -33,8 +33,8 @@ type series struct {
 	copies []string
 	// stuck counts the jobs that never start, and adjusted those that differ from the history.
 	stuck, adjusted trace.Tally
-	// undeclared holds the queues of the history that the file of queues lacks.
-	undeclared []string
+	// undeclared holds the queues of the history that the file of queues lacks, and unused the reverse.
+	undeclared, unused []string
 	// unreachable counts the nodes that are in no job's partition.
 	unreachable  int
 	evictions    int
@@ -61,8 +61,8 @@ type replayer struct {
 	sim *simulation.Simulation
 	// own holds the site's nodes. first holds the nodes of the first site, by which all replays divide the jobs into pods.
 	own, first partitions
-	// isLeaf covers the queues that the site declares, and added holds those that only the history names.
-	isLeaf, added map[string]bool
+	// isLeaf covers the queues that the site declares, and used holds those that the history names.
+	isLeaf, used map[string]bool
 	// open holds the index of each job that has been submitted and has not ended.
 	open map[*simulation.Job]int
 }
@@ -92,6 +92,11 @@ func replay(ctx context.Context, name string, h *trace.History, s, first *site, 
 		before = ended
 		r.sim.RunUntil(r.sim.Now.Add(time.Hour), func(time.Duration) {})
 	}
+	for name, isLeaf := range r.isLeaf {
+		if isLeaf && name != queue.Default && !r.used[name] {
+			r.unused = append(r.unused, name)
+		}
+	}
 	r.countStuck()
 	r.unreachable = unreachableNodes(h, s, r.own)
 	r.lostGPUHours = r.sim.Lost.Hours()
@@ -108,7 +113,7 @@ func (r *replayer) runUntil(ctx context.Context, end time.Time) {
 func newReplayer(name string, s *site, o core.Options) *replayer {
 	r := &replayer{
 		series: newSeries(name, s), sim: simulation.New(0, o, 0),
-		own: partitionsOf(s), isLeaf: map[string]bool{}, added: map[string]bool{}, open: map[*simulation.Job]int{},
+		own: partitionsOf(s), isLeaf: map[string]bool{}, used: map[string]bool{}, open: map[*simulation.Job]int{},
 	}
 	for i, n := range s.nodes {
 		n.Name, n.Ready = simulation.NodeName(i), true
@@ -136,12 +141,13 @@ func (r *replayer) queueOf(name string) string {
 		leaf.Parent, leaf.Name = leaf.Name, leaf.Name+" (own jobs)"
 		r.adjusted.Add("the queue has children, so the job runs in another child with the weight 1", fmt.Sprintf("%.63s", name))
 	case isDeclared:
+		r.used[leaf.Name] = true
 		return leaf.Name
-	case len(r.isLeaf) > 0 && !r.added[leaf.Name]:
+	case len(r.isLeaf) > 0 && !r.used[leaf.Name]:
 		r.undeclared = append(r.undeclared, leaf.Name)
 	}
-	if !r.added[leaf.Name] {
-		r.added[leaf.Name] = true
+	if !r.used[leaf.Name] {
+		r.used[leaf.Name] = true
 		r.sim.Tell(core.QueueSet{Queue: leaf})
 	}
 	return leaf.Name

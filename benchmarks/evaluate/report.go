@@ -67,6 +67,9 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 	for _, s := range all {
 		r.addSeries(s, u)
 	}
+	if !h.HasWaits {
+		r.Notes = append(r.Notes, "the history has no column start, so the report has no observed waits")
+	}
 	if len(h.Unused) > 0 {
 		r.Notes = append(r.Notes, "these columns are not read: "+list(h.Unused))
 	}
@@ -97,11 +100,14 @@ func (r *report) addSeries(s *series, u usage) {
 		r.Notes = append(r.Notes, s.name+": added "+nodes)
 	}
 	if s.unreachable > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s: %s in no job's partition, and can still change the shares of the queues",
+		r.Notes = append(r.Notes, fmt.Sprintf("%s: %s in no job's partition, which only changes the shares of the queues; add partition=NAME",
 			s.name, gang.Plural(s.unreachable, "node is", "nodes are")))
 	}
 	if len(s.undeclared) > 0 {
 		r.Notes = append(r.Notes, s.name+": these queues are not in the file of queues, and get the weight 1: "+list(s.undeclared))
+	}
+	if len(s.unused) > 0 {
+		r.Notes = append(r.Notes, s.name+": no job of the history is in these queues: "+list(s.unused))
 	}
 	r.Series = append(r.Series, row)
 	r.Notes = slices.Concat(r.Notes, s.adjusted.Lines(s.name+": adjusted %s", "job"), s.stuck.Lines(s.name+": %s cannot start", "job"))

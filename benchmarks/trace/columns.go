@@ -45,9 +45,9 @@ var columnNames = map[column][]string{
 	memory:      {"memory", "mem"},
 	tres:        {"AllocTRES", "ReqTRES"},
 	pods:        {"pods", "nodes", "NNodes", "AllocNodes", "num_nodes", "node_num"},
-	queue:       {"queue", "account", "team", "project", "namespace"},
+	queue:       {"queue", "queue_name", "account", "account_name", "team", "project", "namespace"},
 	user:        {"user", "user_name"},
-	partition:   {"partition"},
+	partition:   {"partition", "partition_name"},
 	application: {"application", "model", "JobName"},
 	jobID:       {"JobID", "JobIDRaw"},
 	state:       {"state", "status"},
@@ -58,7 +58,12 @@ var unitsInNames = map[column]map[string]string{
 	duration: timeUnits, timeLimit: timeUnits, memory: {"gb": "Gi", "gib": "Gi", "mb": "Mi", "mib": "Mi"},
 }
 
-var timeUnits = map[string]string{"s": "s", "sec": "s", "seconds": "s", "min": "m", "minutes": "m", "h": "h", "hours": "h"}
+var timeUnits = map[string]string{
+	"s": "s", "sec": "s", "seconds": "s", "min": "m", "minutes": "m", "h": "h", "hours": "h", "hhmmss": "s", "hhmm": hoursAndMinutes,
+}
+
+// hoursAndMinutes is the unit of a column in which 1:30 is an hour and a half.
+const hoursAndMinutes = "hh:mm"
 
 // header holds the position of each column of a table.
 type header struct {
@@ -122,7 +127,7 @@ func (h *header) check() error {
 		return errors.New("no line names the columns: the file needs a header such as submit,start,end,gpus,queue")
 	case !h.has(gpus, tres) && ofGPUs >= 0:
 		return fmt.Errorf("the column %.40q is not read, so no job would have GPUs: name it gpus if it holds each job's total, "+
-			"export AllocTRES instead, or remove it", unused[ofGPUs])
+			"export AllocTRES instead, or remove it if no job uses GPUs", unused[ofGPUs])
 	case !h.has(submit, eligible):
 		missing = "a column submit"
 	case !hasInterval && !h.has(duration):

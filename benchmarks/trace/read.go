@@ -81,6 +81,10 @@ func (r *reader) readAll(rows iter.Seq2[row, error]) (records []record, err erro
 		if err != nil {
 			return nil, err
 		}
+		if row.isCutOff {
+			r.history.IsCutOff = true
+			continue
+		}
 		next, ok := r.read(row)
 		switch i, isRepeated := known[next.key]; {
 		case !ok:
@@ -145,7 +149,9 @@ func value[T any](r *reader, c column, expected string, parse func(string) (T, e
 	if isAbsent(text) {
 		return v
 	}
-	if unit := r.units[c]; unit != "" {
+	if unit := r.units[c]; unit == hoursAndMinutes {
+		text += ":00"
+	} else if unit != "" {
 		if n, err := r.parseNumber(text, math.MaxFloat64); err == nil {
 			text = strconv.FormatFloat(n, 'f', -1, 64) + unit
 		}
@@ -199,7 +205,7 @@ func (r *reader) readTimes(j *record) {
 		return value(r, c, want, func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
 	}
 	span := func(c column) time.Duration {
-		r.guessedMinutes = r.guessedMinutes || strings.Count(r.text(c), ":") == 1 && !r.has(jobID)
+		r.guessedMinutes = r.guessedMinutes || strings.Count(r.text(c), ":") == 1 && !r.has(jobID) && r.units[c] != hoursAndMinutes
 		return value(r, c, "a duration such as 90, 1:30:00 or 2h", r.parseSpan)
 	}
 	j.submit = at(submit)
@@ -241,6 +247,9 @@ func (r *reader) readSize(j *Job) {
 	j.Memory = int64(cmp.Or(value(r, memory, "a size such as 16Gi", parseMemory), listed[memory]))
 	if j.GPUs == 0 && j.MilliCPU == 0 {
 		r.skip("the job has neither GPUs nor CPUs", "")
+	}
+	if text := r.text(gpus); r.problem.Reason == "" && devices == 0 && text != "" && isAbsent(text) {
+		r.history.Adjusted.Add("the number of GPUs is missing, so the job has none", fmt.Sprintf("%.40q", text))
 	}
 	if r.problem.Reason == "" && float64(j.GPUs) > devices {
 		r.history.Adjusted.Add("a part of a GPU counts as a whole GPU", "")

@@ -22,6 +22,8 @@ import (
 type row struct {
 	place string
 	cells []string
+	// isCutOff marks the end of a list whose later pages are missing. Such a row has no content.
+	isCutOff bool
 }
 
 // maxTitleLines limits the lines above the header.
@@ -92,7 +94,7 @@ func csvRows(text []byte, above int, comma rune, h *header) iter.Seq2[row, error
 				}
 				continue
 			}
-			if line, _ := r.FieldPos(0); !yield(row{"line " + strconv.Itoa(above+line), cells}, nil) {
+			if line, _ := r.FieldPos(0); !yield(row{place: "line " + strconv.Itoa(above+line), cells: cells}, nil) {
 				return
 			}
 		}
@@ -128,7 +130,7 @@ func cutterOf(ruler string) func(line string) []string {
 func alignedRows(text []byte, number int, cut func(line string) []string) iter.Seq2[row, error] {
 	return func(yield func(row, error) bool) {
 		for i, line := range strings.Split(string(text), "\n") {
-			if !ruler.MatchString(line) && !yield(row{"line " + strconv.Itoa(number+i), cut(line)}, nil) {
+			if !ruler.MatchString(line) && !yield(row{place: "line " + strconv.Itoa(number+i), cells: cut(line)}, nil) {
 				return
 			}
 		}
@@ -142,7 +144,10 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 	return func(yield func(row, error) bool) {
 		seen := map[string]bool{}
 		for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
-			var page struct{ Items []apiJob }
+			var page struct {
+				Items []apiJob
+				Next  string
+			}
 			if err := d.Decode(&page); err != nil {
 				yield(row{}, fmt.Errorf("invalid JSON: use the responses of GET /v1/jobs: %w", err))
 				return
@@ -153,10 +158,13 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 					yield(row{}, errors.New(`a job lacks the field "created": use the responses of GET /v1/jobs`))
 					return
 				}
-				if !seen[j.ID] && !yield(row{fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name), j.cells()}, nil) {
+				if !seen[j.ID] && !yield(row{place: fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name), cells: j.cells()}, nil) {
 					return
 				}
 				seen[j.ID] = j.ID != ""
+			}
+			if page.Next != "" && !d.More() {
+				yield(row{isCutOff: true}, nil)
 			}
 		}
 	}

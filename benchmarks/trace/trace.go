@@ -38,6 +38,8 @@ type History struct {
 	// Began is the arrival of the first job, or zero if the file has only relative times.
 	Began    time.Time
 	HasWaits bool
+	// IsCutOff is true if the file lacks the last pages of a list.
+	IsCutOff bool
 	// Skipped counts the rows that gave no job, and Adjusted the jobs that differ from their rows.
 	Skipped, Adjusted Tally
 	// Unused lists the columns that were not read.
@@ -82,7 +84,11 @@ func (t Tally) Lines(format, noun string) (lines []string) {
 
 // Notes describes the skipped rows and the adjusted jobs.
 func (h *History) Notes() []string {
-	return slices.Concat(h.Skipped.Lines("skipped %s", "row"), h.Adjusted.Lines("adjusted %s", "job"))
+	var notes []string
+	if h.IsCutOff {
+		notes = []string{`the history is incomplete, so simulated waits are too short: its last page has a cursor in "next"; append all pages`}
+	}
+	return slices.Concat(notes, h.Skipped.Lines("skipped %s", "row"), h.Adjusted.Lines("adjusted %s", "job"))
 }
 
 //go:embed philly/*.csv

@@ -72,6 +72,17 @@ func TestPagesOfTheHTTPAPIAreRead(t *testing.T) {
 	}
 }
 
+func TestMissingPagesAndCountsAreNoted(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"items":[{"requests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z"}],"next":"x"}`: "incomplete",
+		"submit,duration,cpus,gpus\n0,60,1,N/A": "GPUs is missing",
+	} {
+		if notes := read(t, text, Options{}).Notes(); len(notes) == 0 || !strings.Contains(notes[0], want) {
+			t.Errorf("%s: got %q", text, notes)
+		}
+	}
+}
+
 func TestAWaitAfterAnEvictionIsNoRuntime(t *testing.T) {
 	const job = `"peakRequests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z"`
 	h := read(t, `{"items":[{`+job+`,"finished":"2030-01-31T08:10:00Z","requeuedSeconds":300},{`+job+`,"state":"Queued"}]}`, Options{})
@@ -199,7 +210,7 @@ func TestTimesCanBeCompactOrNameTheirZone(t *testing.T) {
 	want := time.Date(2030, 1, 31, 11, 2, 39, 0, time.UTC)
 	for _, text := range []string{
 		"20300131120239", "20300131T110239Z", "2030-01-31 12:02:39 CET", "2030-01-31 11:02:39 GMT", "Thu Jan 31 12:02:39 CET 2030",
-		"2030-01-31 11:02:39 +0000",
+		"2030-01-31 11:02:39 +0000", `"Jan 31, 2030 @ 12:02:39.000"`,
 	} {
 		if h := read(t, "submit,duration,gpus\n"+text+",60,1", Options{TimeZone: "Europe/Paris"}); !h.Began.Equal(want) {
 			t.Errorf("%s: got %s", text, h.Began)
@@ -215,6 +226,7 @@ func TestTheNameOfAColumnCanGiveItsUnit(t *testing.T) {
 	want := Job{GPUs: 1, Memory: 64 << 30, Runs: 90 * time.Minute, Declared: 2 * time.Hour}
 	for _, text := range []string{
 		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,90,64,2",
+		"submit,gpus,Duration (hh:mm),memory,Time limit (hh:mm:ss)\n0,1,1:30,64Gi,2:00:00",
 		"submit;gpus;duration_hours;mem_mb;TimelimitRaw\n0;1;1,5;65536;120",
 		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,1:30:00,64Gi,120m",
 	} {

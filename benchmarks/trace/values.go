@@ -173,7 +173,7 @@ func (c *clock) parse(h *header, text string) (time.Time, error) {
 		}
 		text = "20"[:4-len(year)] + year + "-" + month + "-" + day + parts[5]
 	}
-	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
+	text = strings.ToUpper(strings.Join(strings.Fields(strings.Replace(text, " @ ", " ", 1)), " ")) // Kibana writes the @.
 	for i := -1; i < len(timeLayouts); i++ {
 		layout := c.layout
 		if i >= 0 {
