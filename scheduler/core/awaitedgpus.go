@@ -147,14 +147,17 @@ func awaitsGPUsOf(m *Machine, g, holder *group, nodes []string) bool {
 	})
 }
 
-// describeIdlePolicy names a queue that would release idle GPUs on the nodes of a waiting gang.
-func describeIdlePolicy(m *Machine, g *group) []string {
+// describeIdlePolicy names a queue that would release idle GPUs on the nodes of a waiting gang, and under its limit unless that is nil.
+func describeIdlePolicy(m *Machine, g *group, limit *queue.Refusal) []string {
 	if !m.queues.HasIdleTimeouts() || !g.need().sum().HasGPUs() {
 		return nil
 	}
 	for _, id := range ordered.Keys(m.book.GangsOn(m.reachOf(g).Nodes(m.book))) {
 		holder := m.groups[id]
 		if holder == nil || !m.book.Charge(id).HasGPUs() {
+			continue
+		}
+		if limit != nil && (!m.queues.IsIn(holder.queueName(), limit.Queue) || limit.Part == queue.OfUser && holder.user() != g.user()) {
 			continue
 		}
 		if policy := m.queues.IdleGPUs(holder.queueName()); policy.Timeout > 0 && !policy.OnlyReports {

@@ -81,7 +81,7 @@ func (g *group) kinds() *kinds {
 	if d, k := &g.decl, g.checks.kinds; k == nil || !k.until.IsZero() && !k.until.After(g.now) {
 		e := g.queueEntry()
 		key, until := g.windowKey()
-		key = fmt.Appendln(key, e.Queue, e.Priority, g.topPriority().NeverPreempts, d.Flavors, d.MinResources, d.NonPreemptible, d.Topology)
+		key = fmt.Appendln(key, e.Queue, e.Priority, g.neverPreempts(), d.Flavors, d.MinResources, d.NonPreemptible, d.Topology)
 		wants, keys := g.wants(g.need())
 		for i := range wants {
 			role, _ := d.Role(wants[i].Role)

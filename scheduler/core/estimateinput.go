@@ -32,11 +32,8 @@ func EstimateInputWith(m *Machine, decl gang.Gang, priority int64, now time.Time
 	defer m.pools.keepSelectors()()
 	g := supposedGroup(m, decl, priority)
 	waiters := firstWaiters(m, estimate.MaxWaiters-1)
-	e := g.queueEntry()
-	omitsEarlier := len(waiters) == estimate.MaxWaiters-1 && m.queues.Ahead(e) > 0 &&
-		!slices.ContainsFunc(waiters, func(w *group) bool { return w.queueName() == e.Queue && e.Before(w.queueEntry()) })
-	if omitsEarlier {
-		return nil
+	if n := len(waiters); n == estimate.MaxWaiters-1 && m.queues.Ahead(g.queueEntry()) >= m.queues.Position(waiters[n-1].decl.ID) {
+		return nil // The last waiter shows how far the others reach into each queue.
 	}
 	s := snapshotOf(m, append(waiters, g), now)
 	s.Only = decl.ID

@@ -209,3 +209,20 @@ func TestAGangThatWaitsForServicesIsEstimatedOnceItAlsoLacksQuota(t *testing.T) 
 		t.Errorf("got %s, with the estimate %+v", r.Verdict, e)
 	}
 }
+
+func TestABacklogLeavesTheHypotheticalGangsOfOtherQueuesAnEstimate(t *testing.T) {
+	w := coretest.Cluster(1, 4)
+	for name, jobs := range map[string]int{"long": estimate.MaxWaiters + 10, "short": 5} {
+		w.SetQueue(queue.Spec{Name: name, Weight: 1})
+		for i := range jobs {
+			submitTimed(w, fmt.Sprint(name, i), name, 1, 4, time.Hour)
+		}
+	}
+	for name, want := range map[string]bool{"long": false, "short": true} {
+		decl := supposed(w, name, 1, 4)
+		decl.Created = w.Now.Add(time.Hour)
+		if got := core.EstimateInputWith(w.Machine, decl, 0, w.Now) != nil; got != want {
+			t.Errorf("in queue %s, got an input: %t", name, got)
+		}
+	}
+}

@@ -56,14 +56,14 @@ func (m *Machine) relocated(u *preemption.Unit) planner.Request {
 // addRights gives q the rights with which a gang reclaims, and returns them with the confinement that they assume, or nil.
 func (m *Machine) addRights(g *group, e queue.Entry, q *preemption.Query, unprotected bool) (*preemption.ReclaimRights, *confinement) {
 	m.recharge()
-	first, grows := g.topPriority(), g.growsBeyondReserve()
+	grows := g.growsBeyondReserve()
 	more := g.demand(g.claim()).All
 	if g.growth > 0 && !grows { // Members within MinResources cannot be evicted separately, so all of them must fit the queue's share.
 		more = more.Add(g.reserveQuota(g.unusedMinResources().Short(more)))
 	}
 	isReserved := g.reservedForOthers()
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
-		Entry: e, More: more, Wants: q.Request.Wants, NeverPreempts: first != nil && first.NeverPreempts,
+		Entry: e, More: more, Wants: q.Request.Wants, NeverPreempts: g.neverPreempts(),
 		IgnoreReclaimable: unprotected, HasQuota: g.replacesAdmitted(), Separable: grows || g.decl.SinglePod,
 		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) || isReserved(node) },
 	}, q.Leaving)
@@ -142,7 +142,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 // restarts in another pool returns no share.
 func (g *group) replaceableUsage(lower iter.Seq[*group], confined *confinement, more resource.Vector) resource.Vector {
 	var all, inPool resource.Vector
-	if first := g.topPriority(); g.phase != Waiting || first != nil && first.NeverPreempts {
+	if g.phase != Waiting || g.neverPreempts() {
 		return all
 	}
 	for other := range lower {

@@ -58,7 +58,7 @@ func (m *Machine) explain(g *group) {
 	if code != g.explained {
 		g.explained, g.shown = code, shown{summary: v.Describe().Summary}
 	}
-	g.shown.cannotStart = v.Unplaceable
+	g.shown.mightNotFit = v.Unplaceable
 	var waiting []gang.PodID
 	for _, mem := range g.order {
 		if m.waitsForNode(mem.ID) {

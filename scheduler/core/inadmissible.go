@@ -61,26 +61,6 @@ func (m *Machine) checkFitsCluster(g *group) bool {
 	return skipped
 }
 
-// withSizeOfCluster explains that a gang which waits for a limit would not fit the empty cluster either. The verdict keeps its code,
-// so that no autoscaler adds nodes before the gang has quota.
-func withSizeOfCluster(m *Machine, g *group, v gang.Verdict) gang.Verdict {
-	isKnownToFit := g.checks.tooBigIn > 0 && g.checks.tooBigIn == m.book.Changes().Nodes && !g.checks.tooBig
-	if v.Code != gang.OverQuota && v.Code != gang.AtLimit && v.Code != gang.NeverInQueue || v.Unplaceable || isKnownToFit {
-		return v
-	}
-	why, big := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request)
-	switch {
-	case !big || why.Unsure || why.Code != gang.TooBig:
-		return v
-	case g.describeUnknownFlavors() != nil || why.RuledOut[gang.SmallGPUs] > 0: // The amount of quota has no meaning.
-	case v.Code == gang.NeverInQueue:
-		return v
-	case m.opts.AskAfter > 0 || why.Temporary || why.LacksLent():
-		return v.Add("With the current nodes, it also " + why.Describe().Summary + ".")
-	}
-	return gang.Verdict{Code: v.Code, Queue: v.Queue, Veto: why.Veto, Words: why.Describe(), Unplaceable: true}
-}
-
 // clusterVersion identifies the nodes and the most that queues can get from them.
 type clusterVersion struct {
 	nodes  uint64
@@ -95,11 +75,7 @@ func (m *Machine) requeueAdmissible() {
 		return
 	}
 	if now.nodes != m.inadmissibleIn.nodes {
-		for id, g := range m.groups {
-			if g.shown.cannotStart { // A gang at a limit gets no turn in which to notice a new node.
-				m.reviewed[id] = true
-			}
-		}
+		reviewSizes(m)
 	}
 	m.inadmissibleIn = now
 	for _, id := range ordered.Keys(m.inadmissible) {

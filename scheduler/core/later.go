@@ -56,7 +56,12 @@ func describeOutlook(m *Machine, g *group, code gang.Code, start time.Time) []st
 	if !waitsForTurn(code) && code != gang.AtLimit {
 		return nil
 	}
-	return slices.Concat(describeLaterWindows(m, g, start), describeIdlePolicy(m, g), describeDeferredDrain(m.holds.Of(g.decl.ID)))
+	var limit *queue.Refusal
+	if code == gang.AtLimit {
+		limit = g.checkCaps(g.quotaWithReserve(g.need()))
+	}
+	windows := describeLaterWindows(m, g, start, limit != nil)
+	return slices.Concat(windows, describeIdlePolicy(m, g, limit), describeDeferredDrain(m.holds.Of(g.decl.ID)))
 }
 
 func describeDeferredDrain(h *admission.Hold) []string {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
@@ -269,18 +271,31 @@ func TestALimitDoesNotHideThatAGangFitsNoNode(t *testing.T) {
 	}
 }
 
-func TestTheVerdictBehindALimitIsRepublishedWhenTheGangFitsANewNode(t *testing.T) {
-	for want, spec := range map[string]queue.Spec{"waiting for quota": {Capability: coresOf(6)}, "at most 1 job": {MaxRunning: 1}} {
-		w := coretest.Cluster(1, 4)
-		spec.Name = "other"
+func TestThePublishedVerdictBehindALimitFollowsTheNodes(t *testing.T) {
+	limits := []queue.Spec{{Capability: coresOf(6)}, {Capability: coresOf(4)}, {MaxRunning: 1}, {MaxPerUser: coresOf(7)}}
+	rapid.Check(t, func(rt *rapid.T) {
+		w, spec := coretest.Cluster(1, 4), rapid.SampledFrom(limits).Draw(rt, "limit")
+		spec.Name, spec.Backfill = "other", rapid.Bool().Draw(rt, "backfill")
 		w.SetQueue(spec)
-		job(w, "runs", 3, inOther(time.Hour))
+		job(w, "runs", 3, inOther(0))
 		published, _ := publishedVerdicts(w, "podgroup/default/waits")
-		job(w, "waits", 5, inOther(time.Hour))
-		w.Pass(time.Minute)
-		wantLastSummary(t, *published, "can't start")
-		w.Node("new", 4, 64)
-		w.Pass(time.Minute)
-		wantLastSummary(t, *published, want)
-	}
+		exists, id := map[string]bool{}, gang.ID("")
+		for i := range rapid.IntRange(1, 6).Draw(rt, "steps") {
+			name := rapid.SampledFrom([]string{"a", "b", ""}).Draw(rt, "node")
+			if exists[name] = !exists[name]; name != "" && exists[name] {
+				w.Node(name, 2, 64)
+			} else if name != "" {
+				w.RemoveNode(name)
+			}
+			if i == 0 {
+				job(w, "earlier", 5, inOther(0))
+				id = job(w, "waits", rapid.IntRange(5, 7).Draw(rt, "pods"), inOther(0))
+			}
+			w.Pass(20 * time.Minute)
+			r, _ := w.Machine.Record(id)
+			if want := r.Verdict.Describe().Summary; !strings.Contains((*published)[len(*published)-1], want) {
+				rt.Fatalf("published %q, want %q last", *published, want)
+			}
+		}
+	})
 }

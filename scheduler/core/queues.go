@@ -120,6 +120,14 @@ func (g *group) topPriority() *member {
 	return slices.MaxFunc(g.order, func(a, b *member) int { return cmp.Compare(a.Priority, b.Priority) })
 }
 
+// neverPreempts reports whether a gang must not evict others because of their lower priority.
+func (g *group) neverPreempts() bool {
+	if first := g.topPriority(); first != nil {
+		return first.NeverPreempts
+	}
+	return g.decl.NeverPreempts
+}
+
 // deniedReason returns why a gang may not use its queue, or "" if it may.
 func (g *group) deniedReason() string {
 	return g.queues.DeniedReason(g.queueName(), g.decl.Owner.Namespace)

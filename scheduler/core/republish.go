@@ -23,8 +23,8 @@ type shown struct {
 	pod   gang.PodID
 	pause time.Duration
 	next  time.Time
-	// cannotStart is true if the verdict says that waiting does not help.
-	cannotStart bool
+	// mightNotFit is true if withSizeOfCluster can change the summary. For other gangs, it is not worth its cost.
+	mightNotFit bool
 }
 
 // recordUpdate records that a summary was published again, and doubles the interval until the next update.
@@ -44,7 +44,7 @@ func (m *Machine) shouldRepublish(g *group) bool {
 		return false // in the other states the code is sufficient
 	default:
 		v := m.reason(g)
-		if g.shown.cannotStart || g.checks.tooBig {
+		if g.shown.mightNotFit || g.checks.tooBig {
 			v = withSizeOfCluster(m, g, v)
 		}
 		if v.Code == gang.InWindow { // The summary names the occurrence.

@@ -161,6 +161,9 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		if lost > 0 {
 			v = v.Add("Nodes that are cordoned, in maintenance or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
 		}
+		if v.Code == gang.NeverInQueue && lacks.Never && lost >= lacks.Used+lacks.Asked-lacks.Limit {
+			v.Words.Fix = "Wait for the nodes that are cordoned or not ready: the job keeps its position. Or request less."
+		}
 		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
 			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")
 		}

@@ -161,7 +161,7 @@ func (g *group) withRoles(roles []gang.Role) *group {
 	variant := newGroup(g.decl.ID, g.environment)
 	variant.decl, variant.declared, variant.phase, variant.preempts = g.decl, true, Waiting, g.preempts
 	variant.decl.Roles, variant.decl.MinMember, variant.decl.MinResources, variant.decl.MaxNeeded = roles, 0, resource.Vector{}, nil
-	variant.submitter = g.submitter
+	variant.submitter, variant.decl.NeverPreempts = g.submitter, g.neverPreempts()
 	variant.labels = map[string]gang.Labeled{}
 	for _, mem := range g.order {
 		variant.labels[mem.Role] = mem.labeled()

@@ -364,6 +364,9 @@ func TestWhatIfPredictsPreemptionByPriority(t *testing.T) {
 			t.Errorf("with priority %d, predicted the eviction of %q, want %q", priority, got, want)
 		}
 	}
+	if g.NeverPreempts = true; s.Machine.WhatIf(g, 1000).Evicted != "" {
+		t.Error("predicted an eviction for the preemptionPolicy Never")
+	}
 }
 
 // The oracle submits the gang, and counts the evictions. No other gang waits, because it could evict pods too.

@@ -541,3 +541,27 @@ func TestAGangThatAGuaranteeRulesOutOnlyDuringAWindowWaitsForItsEnd(t *testing.T
 	s.run(2 * time.Hour)
 	s.want(2, 0)
 }
+
+func TestOnlyHintsThatLiftALimitAreGivenAtThatLimit(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 8, 8)
+	s.queues(queue.Spec{Name: "nlp", Weight: 1, IdleGPUTimeout: new(time.Hour)},
+		queue.Spec{Name: "vision", Weight: 1, MaxPerUser: gpusOf(8)})
+	s.submit(workload{name: "other", queue: "nlp", minimum: 1, replicas: 1, shape: withGPUs(1, 8)})
+	s.submit(workload{name: "own", queue: "vision", minimum: 1, replicas: 1, shape: withGPUs(1, 6)})
+	s.addWindow(time.Hour, time.Hour, []string{"vision"}, "n2")
+	v := s.predict(&workload{name: "w", queue: "vision", minimum: 1, replicas: 1, shape: withGPUs(1, 4)}).Verdict
+	if v.Code != gang.AtLimit || strings.Contains(v.String(), "It can start sooner") {
+		t.Errorf("got %s", v)
+	}
+}
+
+func TestAGangThatAGuaranteeRulesOutOnlyBesideACordonIsToldToWait(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 8, 8)
+	s.queues(queue.Spec{Name: "nlp", Weight: 1, Guarantee: resource.Vector{}.With(gpu, 8)}, queue.Spec{Name: "vision", Weight: 1})
+	cordoned := s.Nodes["n0"]
+	cordoned.Unschedulable = true
+	s.Send(core.NodeSet{Node: cordoned})
+	s.wantMessage(s.submit(workload{name: "w", queue: "vision", minimum: 2, replicas: 2, shape: withGPUs(1, 8)}), "Wait for the nodes")
+}

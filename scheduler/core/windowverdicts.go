@@ -73,13 +73,13 @@ func describeMaintenance(m *Machine, r *queue.Refusal) gang.Words {
 
 // describeLaterWindows names the windows that close nodes to a waiting gang between now and its expected start, and the reservations
 // that could let it start sooner.
-func describeLaterWindows(m *Machine, g *group, start time.Time) (sentences []string) {
+func describeLaterWindows(m *Machine, g *group, start time.Time, isAtLimit bool) (sentences []string) {
 	s := g.stay()
 	later := slices.DeleteFunc(closedWindows(m, g, start), func(w *window.Window) bool { return s.IsClosed(w, m.now) })
 	if len(later) > 0 {
 		sentences = []string{"Before its start, some of its nodes are reserved by the window " + listWindows(later) + "."}
 	}
-	if g.overCap() != nil { // A reservation lifts no limit.
+	if isAtLimit { // A reservation lifts no limit.
 		return sentences
 	}
 	own := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {

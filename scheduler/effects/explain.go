@@ -140,6 +140,9 @@ func (e *Effects) sendVerdict(ctx context.Context, w *explainWrite, waiting *v1.
 	case gang.Refused, gang.Barred, gang.BackedOff, gang.NeverInQueue, gang.TooBig, gang.Vetoed, gang.Short, gang.Leaving, gang.Kept:
 		kind = v1.EventTypeWarning
 	}
+	if w.Verdict.Unplaceable {
+		kind = v1.EventTypeWarning
+	}
 	return e.cfg.sendEvent(ctx, objectEvent{
 		about: about, kind: kind, reason: "Gang" + string(w.Verdict.Code), note: w.Verdict.String(), at: w.decided,
 	})

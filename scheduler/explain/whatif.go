@@ -4,7 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
@@ -50,10 +54,11 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 	if err != nil {
 		return nil, err
 	}
-	priority, err := a.priorityOf(q)
+	priority, neverPreempts, err := a.priorityOf(q)
 	if err != nil {
 		return nil, err
 	}
+	g.NeverPreempts = neverPreempts
 	// The first template declares the gang, as a Spark driver does.
 	declared, refusal := a.Settings(&q.Members[0])
 	if refusal != nil {
@@ -185,24 +190,24 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 	return g, nil
 }
 
-// priorityOf returns the priority in a query, or else the highest priority of its templates.
-func (a *API) priorityOf(q *v1.WhatIf) (int64, error) {
-	highest := int64(q.Priority)
-	if highest != 0 || q.InPlaceOf != nil {
-		return highest, nil
-	}
+// priorityOf returns the priority in a query, or else the highest priority of its templates. The preemptionPolicy comes from the
+// template with the highest priority.
+func (a *API) priorityOf(q *v1.WhatIf) (priority int64, neverPreempts bool, err error) {
+	highest := int64(math.MinInt64)
 	for i := range q.Members {
-		class := q.Members[i].Template.Spec.PriorityClassName
-		value, exists := a.Priority(class)
-		if !exists {
-			return 0, &v1.Problem{
-				Title: fmt.Sprintf("the PriorityClass %.64q does not exist", class), Status: http.StatusBadRequest,
+		name := q.Members[i].Template.Spec.PriorityClassName
+		switch class := a.Priority(name); {
+		case class == nil && q.Priority == 0 && q.InPlaceOf == nil:
+			return 0, false, &v1.Problem{
+				Title: fmt.Sprintf("the PriorityClass %.64q does not exist", name), Status: http.StatusBadRequest,
 				Detail: "correct priorityClassName, or remove it", Code: v1.UnknownPriorityClass,
 			}
-		}
-		if i == 0 || value > highest {
-			highest = value
+		case class != nil && int64(class.Value) > highest:
+			highest, neverPreempts = int64(class.Value), ptr.Deref(class.PreemptionPolicy, "") == corev1.PreemptNever
 		}
 	}
-	return highest, nil
+	if q.Priority != 0 || q.InPlaceOf != nil {
+		return int64(q.Priority), neverPreempts, nil
+	}
+	return highest, neverPreempts, nil
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	v1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/core/coretest"
 )
 
 // workers returns the members field of a query, for count workers with the given CPUs each.
@@ -77,6 +79,20 @@ func TestInvalidWhatIfIsRejected(t *testing.T) {
 		w, _, p := ask(caller(tenants(), "blue").Handler(), c.body)
 		if w.Code != c.status || !strings.Contains(p.Error(), c.message) {
 			t.Errorf("%.100s: %d %.200s, want %s", c.body, w.Code, w.Body, c.message)
+		}
+	}
+}
+
+func TestWhatIfHonorsThePreemptionPolicyOfAClass(t *testing.T) {
+	o := core.DefaultOptions()
+	o.Reclaim.MaxPods, o.Reclaim.MaxTries, o.Reclaim.AtOnce = 10, 10, 1
+	w := coretest.NewWith(o)
+	w.Node("n0", 1, 64)
+	w.Send(core.Synced{})
+	declare(w, "blue", "runs", "", 1)
+	for class, evicts := range map[string]bool{"high": true, "patient": false} {
+		if _, f, _ := ask(caller(w, "blue").Handler(), `{"namespace":"blue",`+withClass(class)+`}`); (f.Evicted != "") != evicts {
+			t.Errorf("%s: got %+v", class, f)
 		}
 	}
 }

@@ -49,6 +49,8 @@ type Gang struct {
 	Queue string `json:"queue,omitempty"`
 	// User identifies the submitter of a gang whose members name none, such as a hypothetical gang.
 	User string `json:"user,omitempty"`
+	// NeverPreempts stands for the preemptionPolicy Never in a gang without members, such as a hypothetical gang.
+	NeverPreempts bool `json:"neverPreempts,omitempty"`
 	// AddsTo is the running gang whose growth a hypothetical gang stands for.
 	AddsTo ID `json:"addsTo,omitempty"`
 	// Created is the creation time of the gang's owner. Gangs are served in the order of this time, so a restart of the

@@ -1,22 +1,22 @@
 package source
 
-import "k8s.io/apimachinery/pkg/labels"
+import (
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
 
-// Priority returns the priority that the API server gives to a pod with a PriorityClass. An empty name selects the
-// cluster's default class. Priority returns false if the class does not exist.
-func (s *Source) Priority(class string) (int64, bool) {
-	if class != "" {
-		found, err := s.priorities.Get(class)
-		if err != nil {
-			return 0, false
-		}
-		return int64(found.Value), true
+// PriorityClass returns the class that the API server gives to a pod, or nil if it does not exist. An empty name selects the cluster's
+// default class. The caller must not change the result.
+func (s *Source) PriorityClass(name string) *schedulingv1.PriorityClass {
+	if name != "" {
+		found, _ := s.priorities.Get(name) // The only error is that the class does not exist.
+		return found
 	}
 	all, _ := s.priorities.List(labels.Everything()) // A lister does not fail.
 	for _, c := range all {
 		if c.GlobalDefault {
-			return int64(c.Value), true
+			return c
 		}
 	}
-	return 0, true
+	return &schedulingv1.PriorityClass{}
 }
