@@ -197,6 +197,9 @@ func (r *reader) read(from row) (record, bool) {
 	return next, r.problem.Reason == ""
 }
 
+// firstYear separates dates from relative times.
+const firstYear = 2000
+
 var finalState = regexp.MustCompile(`(?i)complete|succe|finish|done|fail|cancel|kill|timeout`)
 
 func (r *reader) readTimes(j *record) {
@@ -209,8 +212,14 @@ func (r *reader) readTimes(j *record) {
 		return value(r, c, "a duration such as 90, 1:30:00 or 2h", r.parseSpan)
 	}
 	j.submit = at(submit)
-	j.start = notBefore(at(start), j.submit)
-	j.end = notBefore(at(end), j.start)
+	later := func(c column) time.Time {
+		if r.text(c) == "0" && j.submit.Year() >= firstYear { // Slurm's database writes 0 for a time that has not come.
+			return time.Time{}
+		}
+		return at(c)
+	}
+	j.start = notBefore(later(start), j.submit)
+	j.end = notBefore(later(end), j.start)
 	ready := at(eligible) // A job that is held, or depends on another, does not wait for capacity.
 	if wasHeld := ready.After(j.submit) && !ready.After(j.start); wasHeld || j.submit.IsZero() {
 		j.submit = ready
@@ -272,7 +281,6 @@ func (r *reader) finish(records []record) error {
 	if isInDays := first.Unix() > 40_000 && last.Unix() < 55_000; isInDays && !strings.HasSuffix(r.names[r.index[submit]], "_s") {
 		return errors.New("the times look like the day numbers of a spreadsheet: format the cells as dates, or name the column arrival_s")
 	}
-	const firstYear = 2000
 	if first.Year() >= firstYear {
 		r.history.Began = first.In(r.clock.zone)
 	}

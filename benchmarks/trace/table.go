@@ -137,12 +137,11 @@ func alignedRows(text []byte, number int, cut func(line string) []string) iter.S
 	}
 }
 
-var apiColumns = []string{"submit", "eligible", "start", "end", "queue", "user", "application", "pods", "gpus", "cpus", "memory"}
+var apiColumns = []string{"JobID", "submit", "eligible", "start", "end", "queue", "user", "application", "pods", "gpus", "cpus", "memory"}
 
 // apiRows reads consecutive responses of GET /v1/jobs.
 func apiRows(text []byte) iter.Seq2[row, error] {
 	return func(yield func(row, error) bool) {
-		seen := map[string]bool{}
 		for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
 			var page struct {
 				Items []apiJob
@@ -158,10 +157,9 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 					yield(row{}, errors.New(`a job lacks the field "created": use the responses of GET /v1/jobs`))
 					return
 				}
-				if !seen[j.ID] && !yield(row{place: fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name), cells: j.cells()}, nil) {
+				if !yield(row{place: fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name), cells: j.cells()}, nil) {
 					return
 				}
-				seen[j.ID] = j.ID != ""
 			}
 			if page.Next != "" && !d.More() {
 				yield(row{isCutOff: true}, nil)
@@ -194,7 +192,7 @@ func (j *apiJob) cells() []string {
 		}
 	}
 	return []string{
-		j.Created, j.Eligible, start, end, j.EffectiveQueue, j.User, j.Application,
+		j.ID, j.Created, j.Eligible, start, end, j.EffectiveQueue, j.User, j.Application,
 		strconv.Itoa(j.Pods), gpus, j.Requests["cpu"], j.Requests["memory"],
 	}
 }

@@ -67,7 +67,8 @@ func TestPagesOfTheHTTPAPIAreRead(t *testing.T) {
 		"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z","finished":"2030-01-31T08:03:00Z"}],"next":"x"}`
 	h := read(t, page+"\n"+page+`{"items":[{"namespace":"n","name":"waits","created":"2030-01-31T08:00:00Z"}]}`, Options{})
 	want := Job{GPUs: 4, Pods: 2, MilliCPU: 1500, Memory: 2 << 30, Runs: 2 * time.Minute, Waited: time.Minute, Queue: "nlp"}
-	if !slices.Equal(h.Jobs, []Job{want}) || !slices.Equal(h.Notes(), []string{"skipped 1 row: the job has not started, or waits to restart (n/waits)"}) {
+	notes := []string{"skipped 1 row: another row has the same job (/)", "skipped 1 row: the job has not started, or waits to restart (n/waits)"}
+	if !slices.Equal(h.Jobs, []Job{want}) || !slices.Equal(h.Notes(), notes) {
 		t.Errorf("got %+v", h)
 	}
 }
@@ -75,7 +76,8 @@ func TestPagesOfTheHTTPAPIAreRead(t *testing.T) {
 func TestMissingPagesAndCountsAreNoted(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"items":[{"requests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z"}],"next":"x"}`: "incomplete",
-		"submit,duration,cpus,gpus\n0,60,1,N/A": "GPUs is missing",
+		"submit,start,end,gpus\n1900000000,0,0,1\n1900000000,1900000001,1900000002,1":                                       "has not started",
+		"submit,duration,cpus,gpus\n0,60,1,N/A":                                                                             "GPUs is missing",
 	} {
 		if notes := read(t, text, Options{}).Notes(); len(notes) == 0 || !strings.Contains(notes[0], want) {
 			t.Errorf("%s: got %q", text, notes)
@@ -227,6 +229,7 @@ func TestTheNameOfAColumnCanGiveItsUnit(t *testing.T) {
 	for _, text := range []string{
 		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,90,64,2",
 		"submit,gpus,Duration (hh:mm),memory,Time limit (hh:mm:ss)\n0,1,1:30,64Gi,2:00:00",
+		"submit,gpus,duration_ms,memory,time_limit\n0,1,5400000,64Gi,7200",
 		"submit;gpus;duration_hours;mem_mb;TimelimitRaw\n0;1;1,5;65536;120",
 		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,1:30:00,64Gi,120m",
 	} {
