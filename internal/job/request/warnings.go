@@ -53,6 +53,11 @@ func (r *Submission) podWarnings(pod *corev1.PodTemplateSpec) (warnings []string
 	if isLent && !slices.ContainsFunc(pod.Spec.Containers, requestsMemory) {
 		warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
 	}
+	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.FlavorsAnnotation} {
+		if r.Kind == jobview.BatchJob && r.Object.GetAnnotations()[key] != "" && pod.Annotations[key] == "" {
+			warnings = append(warnings, key+" has no effect on the Job itself; move it to spec.template.metadata.annotations")
+		}
+	}
 	if pod.Spec.NodeName != "" {
 		warnings = append(warnings,
 			"the pods set nodeName, so they do not wait in the queue, and the cluster may refuse them; use a nodeSelector")

@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/internal/job/jobview"
 )
 
 func TestMisplacedAndMistypedSettingsGetAWarning(t *testing.T) {
@@ -41,5 +43,16 @@ func TestPodsThatBypassTheSchedulerGetAWarning(t *testing.T) {
 		if got := strings.Join(r.podWarnings(&pod), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", spec, got, want)
 		}
+	}
+}
+
+func TestARuntimeOnAJobInsteadOfItsPodsGetsAWarning(t *testing.T) {
+	r, runtime := &Submission{Kind: jobview.BatchJob, Object: &unstructured.Unstructured{}}, map[string]string{"muster.sh/runtime": "1h"}
+	r.Object.SetAnnotations(runtime)
+	if got := r.podWarnings(&corev1.PodTemplateSpec{}); len(got) != 1 || !strings.Contains(got[0], "move it to spec.template") {
+		t.Errorf("got %q", got)
+	}
+	if got := r.podWarnings(&corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: runtime}}); got != nil {
+		t.Errorf("with the annotation on the pods too, got %q", got)
 	}
 }
