@@ -165,6 +165,8 @@ type searches struct {
 	growsFirst string
 	// foundNoVictims is true once a search for victims has failed for the members that currently need capacity.
 	foundNoVictims bool
+	// hasYieldedSearch is true once the gang has left its victims to an earlier gang: see letsEarlierGangSearch.
+	hasYieldedSearch bool
 	// searchObstacle is the obstacle of the last search.
 	searchObstacle admission.Obstacle
 	// rejection is the reason why kube-scheduler's filters rejected the last plan.
@@ -172,7 +174,9 @@ type searches struct {
 	// unplaceable is the reason why kube-scheduler's filters would reject the gang even if all other gangs ended.
 	// probed identifies such a test (a probe) that is in progress.
 	unplaceable gang.Verdict
-	probed      Epoch
+	// missingClaim is set if a required member of a waiting gang lacks a claim. Unlike a probe, it needs no turn.
+	missingClaim gang.Veto
+	probed       Epoch
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
 	// usedInVain is the queue's usage at the last search in which the share of a pool applied.
@@ -277,6 +281,7 @@ func newGroup(id gang.ID, env *environment) *group {
 // forgetObstacles clears the reasons why earlier searches for victims failed.
 func (s *searches) forgetObstacles() {
 	s.preemptionFailure, s.borrower, s.rejection, s.beyondShare = "", gang.Words{}, gang.Veto{}, false
+	s.hasYieldedSearch = false
 	s.unplaceable, s.probed, s.foundNoVictims, s.searchObstacle = gang.Verdict{}, 0, false, admission.None
 }
 

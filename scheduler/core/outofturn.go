@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -68,6 +69,26 @@ func (m *Machine) mustLeaveShare(g *group) bool {
 	n := g.need()
 	first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]
 	return first != nil && (!first.foundNoVictims || first.isBeyondShare())
+}
+
+// letsEarlierGangSearch reports whether a gang that has found victims must first let an earlier gang of its queue search again. That
+// gang needs no more, but pauses after a search that may be older than the victims. A gang yields once, so it cannot starve.
+func letsEarlierGangSearch(m *Machine, g *group, shares []planner.Share) bool {
+	if g.phase != Waiting || g.hasYieldedSearch {
+		return false
+	}
+	e, asks := g.queueEntry(), g.need().sum()
+	m.hastenSearches(func(h *admission.Hold) bool {
+		earlier := m.groups[h.Gang]
+		if earlier.phase != Waiting || h.Queue != e.Queue || !earlier.queueEntry().Before(e) || !earlier.need().sum().Fits(asks) {
+			return false
+		}
+		nodes := m.reachOf(earlier).Nodes(m.book)
+		canUse := !slices.ContainsFunc(shares, func(s planner.Share) bool { return !slices.Contains(nodes, s.Node) })
+		g.hasYieldedSearch = g.hasYieldedSearch || canUse
+		return canUse
+	})
+	return g.hasYieldedSearch
 }
 
 func (m *Machine) reclaimFor(g *group) bool {

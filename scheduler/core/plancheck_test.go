@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
@@ -480,5 +481,28 @@ func TestADeploymentThatIsCorrectedWithinASecondStarts(t *testing.T) {
 	s.SendPod("a")
 	if s.run(time.Second); s.Bound["a"] == "" {
 		t.Error("the corrected pod does not run")
+	}
+}
+
+func TestAMissingClaimIsNamedBeforeTheTurnOfItsGang(t *testing.T) {
+	w := coretest.Cluster(1, 4)
+	for i := range 3 {
+		submitTimed(w, fmt.Sprint("g", i), "", 1, 4, time.Hour)
+	}
+	id := submitTimed(w, "typo", "", 1, 4, time.Hour)
+	published, _ := publishedVerdicts(w, id)
+	for _, claim := range []string{"data", ""} {
+		for _, mem := range w.Members {
+			if mem.Gang == id {
+				mem.MissingClaim = claim
+				w.Send(core.PodSet{Pod: cluster.Pod{ID: mem.ID, Request: mem.Shape.Request, Gang: id}, Member: mem})
+			}
+		}
+		w.Pass(time.Second)
+		want := map[string]string{"data": `persistentvolumeclaim "data" not found`, "": "waiting for its turn"}[claim]
+		wantLastSummary(t, *published, want)
+		if e := estimates(w)[id]; e.At.IsZero() != (claim != "") {
+			t.Errorf("without the claim %q, the estimate is %+v", claim, e)
+		}
 	}
 }

@@ -103,6 +103,8 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	case g.interferes(m.holds, &q.Request, found.Shares), undoesNotices(m, &found),
 		kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
+	case kind == preemption.Reclaim && len(found.Units) > 0 && letsEarlierGangSearch(m, g, found.Shares):
+		m.searchLater(g, kind, 2*planInterval)
 	case m.opts.CheckPlans && len(g.claim().members) > 0 && (len(found.Units) > 0 || c.alternatives || g.claim().hasPodAffinity()):
 		m.requestCheck(g, q, &found, c)
 	default:

@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -93,12 +94,26 @@ func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {
 		m.touch(g)
 		m.nothingToOffer = false
 	}
-	if g.isUnplaceable() != why.Unplaceable {
+	if g.unplaceable.Unplaceable != why.Unplaceable {
 		g.shown.next = time.Time{} // The result determines whether the user must act, so it is published immediately.
 	}
 	g.unplaceable = why
 }
 
-// isUnplaceable reports whether kube-scheduler's filters were last found to reject the gang even if all other gangs
-// ended.
-func (s *searches) isUnplaceable() bool { return s.unplaceable.Unplaceable }
+// noteMissingClaim records whether a waiting gang needs a claim that does not exist.
+func (g *group) noteMissingClaim() {
+	var missing gang.Veto
+	members := g.need().members
+	if i := slices.IndexFunc(members, func(mem *member) bool { return mem.MissingClaim != "" }); i >= 0 {
+		reason := fmt.Sprintf("persistentvolumeclaim %q not found", members[i].MissingClaim) // kube-scheduler's words
+		missing = gang.Veto{Check: "VolumeBinding", Pod: members[i].Name, Reason: reason}
+	}
+	if missing != g.missingClaim { // An earlier probe may have failed for the same reason.
+		g.missingClaim, g.unplaceable, g.shown.next = missing, gang.Verdict{}, time.Time{}
+	}
+}
+
+func (g *group) lacksClaim() bool { return g.phase == Waiting && g.missingClaim.Reason != "" }
+
+// isUnplaceable reports whether kube-scheduler's filters are known to reject the gang even if all other gangs ended.
+func (g *group) isUnplaceable() bool { return g.unplaceable.Unplaceable || g.lacksClaim() }

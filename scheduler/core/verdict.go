@@ -246,6 +246,11 @@ func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
 // reason returns a gang's verdict without the details that are expensive to compute.
 func (m *Machine) reason(g *group) gang.Verdict {
 	code := g.verdictCode()
+	if g.lacksClaim() && (AwaitsTurn(code) || code == gang.Vetoed) {
+		v := gang.Unplaceable(g.missingClaim, 0)
+		v.Code, v.Queue = code, g.queueName()
+		return v
+	}
 	if code == gang.AtLimit || code == gang.NeverInQueue {
 		if r := g.overCap(); r != nil {
 			return capVerdict(r, g.queueName()).Add(g.describeSecondCap(r)...)

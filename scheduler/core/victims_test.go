@@ -359,3 +359,19 @@ func TestAPreemptorHasItsStartInSomeFlavor(t *testing.T) {
 		}
 	})
 }
+
+func TestANewGangLeavesNewVictimsToAnEarlierGangThatPausesItsSearch(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.queues(queue.Spec{Name: "nlp", Weight: 1, Backfill: true}, queue.Spec{Name: "vision", Weight: 1, Backfill: true})
+	s.submit(timed("victim", "vision", 2, 0, "n0"))
+	s.submit(timed("earlier", "nlp", 4, 0, "n0"))
+	s.run(10 * time.Minute)
+	s.want(2, 0)
+	stays := timed("stays", "vision", 4, 0, "n1") // Now the first job of its queue borrows.
+	stays.priority = 1
+	s.add(stays)
+	s.run(time.Second)
+	s.submit(timed("later", "nlp", 4, 0, "n0", "n1"))
+	s.want(0, 4, 4, 0)
+}

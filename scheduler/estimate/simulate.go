@@ -25,8 +25,10 @@ const (
 	NoRuntimes Missing = "NoRuntimes"
 	// NoEnd means that the gang waits for workloads or windows that do not end.
 	NoEnd Missing = "NoEnd"
-	// TooFarBack means that the simulation does not reach the gang.
+	// TooFarBack means that the gang is not among the first MaxWaiters.
 	TooFarBack Missing = "TooFarBack"
+	// OutOfWork means that the simulation reached its limit before the gang's start.
+	OutOfWork Missing = "OutOfWork"
 )
 
 // Simulation holds the uncalibrated waits of the gangs of a Snapshot.
@@ -62,7 +64,7 @@ func Simulate(s *Snapshot) *Simulation {
 	first := newFuture(s, runtimes, 0)
 	setup := first.work
 	if !first.play(limit) {
-		missing = TooFarBack
+		missing = OutOfWork
 	}
 	futures, each := []map[gang.ID]time.Time{first.starts}, usualWork/(minFutures-1)
 	for work := 0; len(futures) < maxFutures && work < usualWork && setup < each; {

@@ -202,6 +202,7 @@ func (e *Estimates) suppose(ctx context.Context, id gang.ID, snapshot func(*core
 var whyMissing = map[estimate.Missing]string{
 	estimate.NoEnd:      "it waits for services, notebooks, VMs or windows that have no end",
 	estimate.NoRuntimes: fmt.Sprintf("Muster predicts undeclared runtimes only after %d jobs have ended", booking.MinBasis),
+	estimate.OutOfWork:  "the simulation of the jobs ahead of it has reached its limit on work",
 	estimate.TooFarBack: fmt.Sprintf("Muster estimates the starts of at most the first %d waiting jobs", estimate.MaxWaiters),
 }
 

@@ -276,6 +276,7 @@ func (r *Refusal) capWords() gang.Words {
 	}
 	if r.Booked > 0 {
 		w.Evidence = append(w.Evidence, "The user's booked jobs need "+resource.Describe(r.Resource, r.Booked)+".")
+		w.Fix = "The job can start when other jobs of its user have ended, including the booked ones. " + fix
 	}
 	if r.Behind {
 		w.Evidence = append(w.Evidence, "An earlier job of the user waits for the rest.")

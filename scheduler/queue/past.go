@@ -184,12 +184,16 @@ func (t *Tree) RestorePast(all []PastUsage) {
 	t.Advance(t.now)
 }
 
-// DescribePast explains that a gang borrows while a sibling queue with less past usage waits.
+// DescribePast explains that a gang borrows while a sibling queue with less past usage waits. Within its fair share, a
+// queue could reclaim from a sibling that has passed it, so only the siblings within theirs can go first.
 func (t *Tree) DescribePast(queue string, more resource.Vector) []string {
 	leaf := t.nodes[queue]
 	for at := leaf; at != nil && at != t.root; at = at.parent {
 		goesFirst := func(n *node) bool { return n.past != nil && n.past.score < at.past.score && n.hasWaiting() }
 		if at.past != nil && !at.branchOf(leaf).isEntitledTo(at.forShares(more)) && slices.ContainsFunc(at.parent.children, goesFirst) {
+			if t.divide(); at.branchOf(leaf).isWithinFair(at.forShares(more)) {
+				return []string{"Queue " + at.Name + " is within its fair share, so only other such queues go first if they have less past usage."}
+			}
 			return []string{"Among the queues that borrow, those with less past usage than queue " + at.Name + " go first."}
 		}
 	}

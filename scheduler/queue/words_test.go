@@ -2,7 +2,9 @@ package queue_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/queue"
@@ -62,6 +64,23 @@ func TestExcessIsDescribedIfTheSharesExceedTheUsableCapacity(t *testing.T) {
 	for unusable, warns := range map[int64]bool{0: false, 20: false, 30: true} {
 		if tr.SetUnusable(cores(unusable)); (tr.DescribeExcess("night", cores(40)) != nil) != warns {
 			t.Errorf("without %d cores, got %q", unusable, tr.DescribeExcess("night", cores(40)))
+		}
+	}
+}
+
+func TestPastUsageIsNotSaidToDelayAQueueWithinItsFairShare(t *testing.T) {
+	tr := tree(queue.Spec{Name: "p", UsageHalfLife: time.Hour}, queue.Spec{Name: "q"}, queue.Spec{Name: "idle", Weight: 8})
+	now := time.Unix(0, 0)
+	tr.Advance(now)
+	tr.Charge("runs", "q", whole(20))
+	tr.Add(in("waits", 0, "p"))
+	tr.SetPending("waits", "p", whole(100))
+	tr.Add(in("more", 1, "q"))
+	tr.SetPending("more", "q", whole(100))
+	tr.Advance(now.Add(time.Hour))
+	for more, want := range map[int64]string{10: "is within its fair share", 60: "Among the queues that borrow"} {
+		if got := strings.Join(tr.DescribePast("q", cores(more)), ""); !strings.Contains(got, want) {
+			t.Errorf("with %d cores: got %q, want %q", more, got, want)
 		}
 	}
 }

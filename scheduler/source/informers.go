@@ -37,6 +37,10 @@ func (s *Source) sharedInformers() []watched {
 			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, boundVolumeOf(v)) }) },
 			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, nil) }) },
 		)},
+		{informer: s.cfg.Informers.Core().V1().PersistentVolumeClaims().Informer(), handler: handle(
+			func(v *v1.PersistentVolumeClaim) { s.step(func(c *collector) { c.setVolumeClaim(v, true) }) },
+			func(v *v1.PersistentVolumeClaim) { s.step(func(c *collector) { c.setVolumeClaim(v, false) }) },
+		)},
 	}
 	for _, k := range s.owners.kinds {
 		shared = append(shared, watched{informer: k.informer, handler: s.ownerHandler(k)})

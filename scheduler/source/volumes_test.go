@@ -42,3 +42,17 @@ func TestABoundVolumeConfinesItsPods(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberNamesItsMissingClaim(t *testing.T) {
+	v, p := newView(t), newPod("p", inGroup("g"))
+	p.Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
+	v.setPod(p)
+	var claim v1.PersistentVolumeClaim
+	claim.Namespace, claim.Name = "team", "data"
+	for i, want := range []string{"data", "", "data"} {
+		v.setVolumeClaim(&claim, want == "")
+		if got := v.sync().pods["p"].Member.MissingClaim; got != want {
+			t.Errorf("step %d: got %q, want %q", i, got, want)
+		}
+	}
+}

@@ -12,6 +12,9 @@ import (
 func addFlavors(f *output.Details, g *explainv1.Gang) {
 	for i := range g.Flavors {
 		p := g.Flavors[i].Prediction
+		if g.Verdict.NeedsAction && p.Verdict == nil { // A prediction ignores causes such as missing volumes.
+			continue
+		}
 		if len(g.Flavors) == 1 && g.Start != nil && g.Start.Likely != nil { // The simulation has the better time.
 			p.Estimate = nil
 		}

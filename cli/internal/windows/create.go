@@ -335,5 +335,5 @@ func progressOf(w *explainv1.Window) string {
 	case leaving > 0:
 		return start + "; " + output.Count(leaving, "workload") + " will leave."
 	}
-	return start + "."
+	return start + "; until then, short jobs can still use the nodes."
 }
