@@ -174,9 +174,9 @@ type searches struct {
 	// unplaceable is the reason why kube-scheduler's filters would reject the gang even if all other gangs ended.
 	// probed identifies such a test (a probe) that is in progress.
 	unplaceable gang.Verdict
+	probed      Epoch
 	// missingClaim is set if a required member of a waiting gang lacks a claim. Unlike a probe, it needs no turn.
 	missingClaim gang.Veto
-	probed       Epoch
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
 	// usedInVain is the queue's usage at the last search in which the share of a pool applied.
