@@ -101,7 +101,7 @@ func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {
 func TestANodeCanBeInSeveralPartitions(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,cpus,partition\n0,600,8,a\n0,600,8,b\n"},
 		"--nodes 1:cpu=8,partition=a,partition=b --nodes 1:cpu=8")
-	requireAll(t, text, "Muster 5.0 min", "1 node is in no job's partition")
+	requireAll(t, text, "Muster 5.0 min", "1 node is in no job's partition", "no job can use some of the nodes")
 }
 
 func TestJobsThatExceedTheirTimeLimitsEnd(t *testing.T) {

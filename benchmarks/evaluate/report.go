@@ -58,6 +58,16 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 	if !h.Began.IsZero() {
 		r.Extent += " from " + h.Began.Format(time.DateOnly)
 	}
+	skipped := 0
+	for _, c := range h.Skipped {
+		skipped += c.N
+	}
+	if skipped > len(h.Jobs) {
+		r.Extent += "; most rows were skipped: see the notes"
+	}
+	if slices.ContainsFunc(all, func(s *series) bool { return s.unreachable > 0 }) {
+		r.Extent += "; no job can use some of the nodes: see the notes"
+	}
 	if u.from > u.period/10 {
 		r.Notes = append(r.Notes, "the utilization covers the last "+formatWait(u.period)+", beginning with the first end of a job")
 	}

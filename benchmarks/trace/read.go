@@ -204,7 +204,7 @@ var finalState = regexp.MustCompile(`(?i)complete|succe|finish|done|fail|cancel|
 
 func (r *reader) readTimes(j *record) {
 	at := func(c column) time.Time {
-		const want = "a time such as 2030-01-31 12:00:00, or set --time-zone for the name of a zone"
+		const want = "a time such as 2030-01-31 12:00:00; a zone's name also needs --time-zone"
 		return value(r, c, want, func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
 	}
 	span := func(c column) time.Duration {
