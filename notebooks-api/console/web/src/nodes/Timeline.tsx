@@ -50,7 +50,7 @@ export function Timeline() {
   const ticks = [1 / 3, 2 / 3].map((part) => formatTime(new Date(now.getTime() + part * part * length), now))
   return (
     <section className="timeline" aria-labelledby="timeline">
-      <div className="head"><h2 id="timeline">Timeline</h2></div>
+      <div className="head"><h2 id="timeline">Timeline</h2><span className="q">Later times are compressed.</span></div>
       <ol>
         {spans.length > 0 && <li aria-hidden="true"><span /><span className="ticks q">{['now', ...ticks].map((tick, i) => <span key={i}>{tick}</span>)}</span></li>}
         {spans.map(({ name, kind, what, start, end, nodes, conflicts }, i) => (
