@@ -226,3 +226,20 @@ func TestABacklogLeavesTheHypotheticalGangsOfOtherQueuesAnEstimate(t *testing.T)
 		}
 	}
 }
+
+func TestEstimatesKeepABookingForTheEndOfAWindow(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.queues(queue.Spec{Name: "a", Weight: 1, Backfill: true})
+	s.addWindow(time.Minute, 30*time.Minute, nil, "n0")
+	s.run(2 * time.Minute)
+	jobs := []*workload{s.submit(timed("wide", "a", 8, time.Hour, "n0", "n1")), s.submit(timed("long", "a", 2, 5*time.Hour, "n0", "n1"))}
+	s.want(0, 0)
+	all := estimates(s.World)
+	s.run(3 * time.Hour)
+	for _, j := range jobs {
+		if e := all[j.id()]; e.At.Sub(j.started).Abs() > 5*time.Minute {
+			t.Errorf("%s started at %s, and had the estimate %+v", j.name, j.started, e)
+		}
+	}
+}

@@ -46,8 +46,8 @@ type Member struct {
 	Priority int64 `json:"priority,omitempty"`
 	// NeverPreempts is true if the pod must not preempt running pods of lower priority.
 	NeverPreempts bool `json:"meek,omitempty"`
-	// MissingClaim names a PersistentVolumeClaim of an unbound pod that does not exist.
-	MissingClaim string `json:"missingClaim,omitempty"`
+	// ClaimProblem is the reason why kube-scheduler would reject an unbound pod for the state of a PersistentVolumeClaim.
+	ClaimProblem string `json:"claimProblem,omitempty"`
 	// Starting is true for a driver that is not running yet, and so cannot have created the expected members.
 	Starting bool `json:"starting,omitempty"`
 	// Saved is the time of the gang's last checkpoint, as reported by this pod. It is zero if the pod reports no

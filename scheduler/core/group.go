@@ -175,8 +175,8 @@ type searches struct {
 	// probed identifies such a test (a probe) that is in progress.
 	unplaceable gang.Verdict
 	probed      Epoch
-	// missingClaim is set if a required member of a waiting gang lacks a claim. Unlike a probe, it needs no turn.
-	missingClaim gang.Veto
+	// claimProblem is set if a required member of a waiting gang has a ClaimProblem. Unlike a probe, it needs no turn.
+	claimProblem gang.Veto
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
 	// usedInVain is the queue's usage at the last search in which the share of a pool applied.

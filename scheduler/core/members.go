@@ -200,8 +200,8 @@ func (m *Machine) upsertMember(t Member) *member {
 		mem.Starting = false
 		m.restartDeadlines(g)
 	}
-	if mem.Priority != t.Priority || mem.NeverPreempts != t.NeverPreempts || mem.MissingClaim != t.MissingClaim {
-		mem.Priority, mem.NeverPreempts, mem.MissingClaim = t.Priority, t.NeverPreempts, t.MissingClaim
+	if mem.Priority != t.Priority || mem.NeverPreempts != t.NeverPreempts || mem.ClaimProblem != t.ClaimProblem {
+		mem.Priority, mem.NeverPreempts, mem.ClaimProblem = t.Priority, t.NeverPreempts, t.ClaimProblem
 		m.touch(g)
 	}
 	if g.phase == Started && m.book.ClaimedBy(mem.ID) != nil {

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -491,18 +492,17 @@ func TestAMissingClaimIsNamedBeforeTheTurnOfItsGang(t *testing.T) {
 	}
 	id := submitTimed(w, "typo", "", 1, 4, time.Hour)
 	published, _ := publishedVerdicts(w, id)
-	for _, claim := range []string{"data", ""} {
+	for _, claim := range []string{`persistentvolumeclaim "data" not found`, ""} {
 		for _, mem := range w.Members {
 			if mem.Gang == id {
-				mem.MissingClaim = claim
+				mem.ClaimProblem = claim
 				w.Send(core.PodSet{Pod: cluster.Pod{ID: mem.ID, Request: mem.Shape.Request, Gang: id}, Member: mem})
 			}
 		}
 		w.Pass(time.Second)
-		want := map[string]string{"data": `persistentvolumeclaim "data" not found`, "": "waiting for its turn"}[claim]
-		wantLastSummary(t, *published, want)
+		wantLastSummary(t, *published, cmp.Or(claim, "waiting for its turn"))
 		if e := estimates(w)[id]; e.At.IsZero() != (claim != "") {
-			t.Errorf("without the claim %q, the estimate is %+v", claim, e)
+			t.Errorf("with the problem %q, the estimate is %+v", claim, e)
 		}
 	}
 }

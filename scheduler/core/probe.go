@@ -2,7 +2,6 @@ package core
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -100,20 +99,19 @@ func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {
 	g.unplaceable = why
 }
 
-// noteMissingClaim records whether a waiting gang needs a claim that does not exist.
-func (g *group) noteMissingClaim() {
-	var missing gang.Veto
+// noteClaimProblem records whether a waiting gang needs a claim that it cannot use.
+func (g *group) noteClaimProblem() {
+	var problem gang.Veto
 	members := g.need().members
-	if i := slices.IndexFunc(members, func(mem *member) bool { return mem.MissingClaim != "" }); i >= 0 {
-		reason := fmt.Sprintf("persistentvolumeclaim %q not found", members[i].MissingClaim) // kube-scheduler's words
-		missing = gang.Veto{Check: "VolumeBinding", Pod: members[i].Name, Reason: reason}
+	if i := slices.IndexFunc(members, func(mem *member) bool { return mem.ClaimProblem != "" }); i >= 0 {
+		problem = gang.Veto{Check: "VolumeBinding", Pod: members[i].Name, Reason: members[i].ClaimProblem}
 	}
-	if missing != g.missingClaim { // An earlier probe may have failed for the same reason.
-		g.missingClaim, g.unplaceable, g.shown.next = missing, gang.Verdict{}, time.Time{}
+	if problem != g.claimProblem { // An earlier probe may have failed for the same reason.
+		g.claimProblem, g.unplaceable, g.shown.next = problem, gang.Verdict{}, time.Time{}
 	}
 }
 
-func (g *group) lacksClaim() bool { return g.phase == Waiting && g.missingClaim.Reason != "" }
+func (g *group) hasClaimProblem() bool { return g.phase == Waiting && g.claimProblem.Reason != "" }
 
 // isUnplaceable reports whether kube-scheduler's filters are known to reject the gang even if all other gangs ended.
-func (g *group) isUnplaceable() bool { return g.unplaceable.Unplaceable || g.lacksClaim() }
+func (g *group) isUnplaceable() bool { return g.unplaceable.Unplaceable || g.hasClaimProblem() }

@@ -106,7 +106,7 @@ func (m *Machine) enqueue(g *group) {
 		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
 		g.bookedFor, g.delayedByOverrun, g.compared = time.Time{}, false, poolComparison{}
 	}
-	g.noteMissingClaim()
+	g.noteClaimProblem()
 	wasTooBig := g.checks.tooBig
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed

@@ -99,14 +99,16 @@ func (g *group) behind(position int) gang.Verdict {
 }
 
 // describeOrder names the policies that let other gangs go before a waiting gang.
-func (g *group) describeOrder(code gang.Code) []string {
-	if !waitsForTurn(code) || g.phase != Waiting {
+func (g *group) describeOrder(code gang.Code) (sentences []string) {
+	if !waitsForTurn(code) && code != gang.AtLimit || g.phase != Waiting {
 		return nil
 	}
 	e := g.queueEntry()
-	sentences := slices.Concat(g.queues.DescribeBudget(e.Queue), g.queues.DescribePast(e.Queue, g.quotaFor(g.need())))
-	if code == gang.Behind && e.Turn > 0 {
-		sentences = append(sentences, "The users of this queue take turns.")
+	if code != gang.AtLimit {
+		sentences = slices.Concat(g.queues.DescribeBudget(e.Queue), g.queues.DescribePast(e.Queue, g.quotaFor(g.need())))
+	}
+	if e.Turn > 0 && g.queues.Ahead(e) > 0 {
+		sentences = append(sentences, "The users of this queue take turns, so its position can change.")
 	}
 	return sentences
 }
@@ -246,9 +248,10 @@ func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
 // reason returns a gang's verdict without the details that are expensive to compute.
 func (m *Machine) reason(g *group) gang.Verdict {
 	code := g.verdictCode()
-	if g.lacksClaim() && (AwaitsTurn(code) || code == gang.Vetoed) {
-		v := gang.Unplaceable(g.missingClaim, 0)
+	if g.hasClaimProblem() && (AwaitsTurn(code) || code == gang.Vetoed) {
+		v := gang.Unplaceable(g.claimProblem, 0)
 		v.Code, v.Queue = code, g.queueName()
+		v.Words.Fix = "Create the claims of pod " + v.Veto.Pod + ", or check their names and storage classes."
 		return v
 	}
 	if code == gang.AtLimit || code == gang.NeverInQueue {

@@ -68,6 +68,9 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 	if old == nil || old.phase != Waiting {
 		return Prediction{}, false
 	}
+	if old.hasClaimProblem() {
+		return Prediction{Queue: cmp.Or(queue, old.queueName()), Verdict: m.verdict(old)}, true
+	}
 	defer m.pools.keepSelectors()()
 	return m.predictVariant(old, old.variant(queue, roles, flavors), maxLine), true
 }

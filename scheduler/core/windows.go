@@ -82,30 +82,9 @@ func (g *group) stay() *window.Stay {
 
 // addWindows closes the nodes of the windows in a request.
 func (g *group) addWindows(r *planner.Request) {
-	if len(g.windows.Current) == 0 {
-		return
+	if len(g.windows.Current) > 0 {
+		g.windows.Close(r, g.stay(), g.now, g.book, g.phase == Waiting)
 	}
-	calendar, s := g.windows, g.stay()
-	r.Closed = calendar.Closed(s, g.now)
-	s.Spans = g.phase == Waiting && r.Closed != nil && spansClosedNodes(g.book, r)
-	r.ClosedAt = func(at time.Time) func(string) bool { return calendar.ClosedLater(s, at) }
-	if next := func(after time.Time) time.Time { return calendar.Reopens(s, latest(after, g.now)) }; !next(g.now).IsZero() {
-		r.Gaps = &planner.Gaps{Next: next, Closed: calendar.ClosedForGood(s, g.now)}
-	}
-}
-
-// spansClosedNodes reports whether the open nodes could hold some, but not all, of the pods of a role if they were empty.
-func spansClosedNodes(book *ledger.Book, r *planner.Request) bool {
-	rows := book.Empty().Rows
-	return slices.ContainsFunc(r.Wants, func(w planner.Want) bool {
-		fit := 0
-		for i := 0; i < len(rows) && fit < w.Count && w.Count > 1; i++ {
-			if !r.Closed(rows[i].Node.Name) {
-				fit += rows[i].Times(&w.Shape, w.Count)
-			}
-		}
-		return fit > 0 && fit < w.Count
-	})
 }
 
 // needsClosedNodes reports whether a waiting gang would not fit on the open nodes if they were empty, so that no eviction helps it.

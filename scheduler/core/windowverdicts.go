@@ -31,7 +31,7 @@ func closedWindows(m *Machine, g *group, at time.Time) (closed []*window.Window)
 
 // withWindows names the windows that have ruled out nodes in a verdict.
 func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
-	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 || g.lacksClaim() {
+	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 || g.hasClaimProblem() {
 		return v
 	}
 	closed := closedWindows(m, g, m.now)

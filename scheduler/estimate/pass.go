@@ -176,9 +176,7 @@ func (f *future) claimOf(w *waiter, o *Option) *admission.Claim {
 	c := &admission.Claim{Rank: w.rank, Class: o.Class, Request: o.Request, Demand: o.Demand, Runtime: w.Run.Runtime}
 	c.Asks = o.Demand.All
 	if len(f.calendar.Current) > 0 {
-		calendar, stay := f.calendar, w.stay
-		c.Request.Closed = calendar.Closed(stay, f.now)
-		c.Request.ClosedAt = func(at time.Time) func(string) bool { return calendar.ClosedLater(stay, at) }
+		f.calendar.Close(&c.Request, new(*w.stay), f.now, f.book, true)
 	}
 	return c
 }

@@ -189,7 +189,9 @@ func (t *Tree) RestorePast(all []PastUsage) {
 func (t *Tree) DescribePast(queue string, more resource.Vector) []string {
 	leaf := t.nodes[queue]
 	for at := leaf; at != nil && at != t.root; at = at.parent {
-		goesFirst := func(n *node) bool { return n.past != nil && n.past.score < at.past.score && n.hasWaiting() }
+		goesFirst := func(n *node) bool {
+			return n.past != nil && n.past.score < at.past.score && n.hasWaiting() && !n.isOverBudget()
+		}
 		if at.past != nil && !at.branchOf(leaf).isEntitledTo(at.forShares(more)) && slices.ContainsFunc(at.parent.children, goesFirst) {
 			if t.divide(); at.branchOf(leaf).isWithinFair(at.forShares(more)) {
 				return []string{"Queue " + at.Name + " is within its fair share, so only other such queues go first if they have less past usage."}

@@ -383,7 +383,7 @@ func (c *collector) emitPod(p *pod) {
 	if e.Member != nil {
 		e.Member.Budgets, e.Member.Shape.Volumes, e.Member.FormerHome = c.budgetsOf(p), c.volumes.of(p.obj), home
 		e.Member.UnverifiedHome = home != "" && c.formerHomes[p.gang].unverified
-		e.Member.User, e.Member.MissingClaim = c.userOf(p), c.volumes.missingClaim(p)
+		e.Member.User, e.Member.ClaimProblem = c.userOf(p), c.volumes.claimProblem(p)
 		c.trackNotice(p, e.Member)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {

@@ -10,6 +10,7 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
+	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/discovery"
@@ -38,8 +39,16 @@ func (s *Source) sharedInformers() []watched {
 			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, nil) }) },
 		)},
 		{informer: s.cfg.Informers.Core().V1().PersistentVolumeClaims().Informer(), handler: handle(
-			func(v *v1.PersistentVolumeClaim) { s.step(func(c *collector) { c.setVolumeClaim(v, true) }) },
-			func(v *v1.PersistentVolumeClaim) { s.step(func(c *collector) { c.setVolumeClaim(v, false) }) },
+			func(v *v1.PersistentVolumeClaim) {
+				s.step(func(c *collector) { c.setVolumeClaim(v.Namespace, v.Name, volumeClaimOf(v)) })
+			},
+			func(v *v1.PersistentVolumeClaim) {
+				s.step(func(c *collector) { c.setVolumeClaim(v.Namespace, v.Name, volumeClaim{}) })
+			},
+		)},
+		{informer: s.cfg.Informers.Storage().V1().StorageClasses().Informer(), handler: handle(
+			func(class *storagev1.StorageClass) { s.step(func(c *collector) { c.setStorageClass(class, true) }) },
+			func(class *storagev1.StorageClass) { s.step(func(c *collector) { c.setStorageClass(class, false) }) },
 		)},
 	}
 	for _, k := range s.owners.kinds {

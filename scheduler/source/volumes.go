@@ -22,12 +22,16 @@ type boundVolume struct {
 type volumes struct {
 	byName  map[string]*boundVolume
 	byClaim map[types.NamespacedName]*boundVolume
-	// claims holds the claims that exist.
-	claims map[types.NamespacedName]bool
+	// claims holds the claims that exist, and delaysBinding the storage classes that bind a claim when its pod is placed.
+	claims        map[types.NamespacedName]volumeClaim
+	delaysBinding map[string]bool
 }
 
 func newVolumes() volumes {
-	return volumes{map[string]*boundVolume{}, map[types.NamespacedName]*boundVolume{}, map[types.NamespacedName]bool{}}
+	return volumes{
+		byName: map[string]*boundVolume{}, byClaim: map[types.NamespacedName]*boundVolume{},
+		claims: map[types.NamespacedName]volumeClaim{}, delaysBinding: map[string]bool{},
+	}
 }
 
 // boundVolumeOf returns nil if a volume confines no pod. It leaves node fields and in-tree cloud volumes to kube-scheduler,
@@ -79,29 +83,4 @@ func (all volumes) of(p *v1.Pod) (affinities [][]gang.Term) {
 		}
 	}
 	return affinities
-}
-
-// setVolumeClaim records whether a claim exists, and updates the waiting members that use it.
-func (c *collector) setVolumeClaim(claim *v1.PersistentVolumeClaim, exists bool) {
-	key := types.NamespacedName{Namespace: claim.Namespace, Name: claim.Name}
-	if c.volumes.claims[key] == exists {
-		return
-	}
-	if c.volumes.claims[key] = true; !exists {
-		delete(c.volumes.claims, key)
-	}
-	c.emitAgain(func(p *pod) bool {
-		return p.obj.Namespace == key.Namespace && p.emitted.Member != nil && p.emitted.Member.MissingClaim != c.volumes.missingClaim(p)
-	})
-}
-
-// missingClaim returns the value of core.Member.MissingClaim. It omits ephemeral volumes, whose claims follow the pod.
-func (all volumes) missingClaim(p *pod) string {
-	for i := 0; i < len(p.obj.Spec.Volumes) && !p.isBound(); i++ {
-		source := p.obj.Spec.Volumes[i].PersistentVolumeClaim
-		if source != nil && !all.claims[types.NamespacedName{Namespace: p.obj.Namespace, Name: source.ClaimName}] {
-			return source.ClaimName
-		}
-	}
-	return ""
 }

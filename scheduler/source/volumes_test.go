@@ -1,9 +1,11 @@
 package source
 
 import (
+	"strings"
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 )
 
 func TestABoundVolumeConfinesItsPods(t *testing.T) {
@@ -43,16 +45,30 @@ func TestABoundVolumeConfinesItsPods(t *testing.T) {
 	}
 }
 
-func TestAMemberNamesItsMissingClaim(t *testing.T) {
+func TestAMemberNamesTheProblemOfItsClaim(t *testing.T) {
 	v, p := newView(t), newPod("p", inGroup("g"))
 	p.Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 	v.setPod(p)
-	var claim v1.PersistentVolumeClaim
-	claim.Namespace, claim.Name = "team", "data"
-	for i, want := range []string{"data", "", "data"} {
-		v.setVolumeClaim(&claim, want == "")
-		if got := v.sync().pods["p"].Member.MissingClaim; got != want {
-			t.Errorf("step %d: got %q, want %q", i, got, want)
+	claim := &v1.PersistentVolumeClaim{Spec: v1.PersistentVolumeClaimSpec{StorageClassName: new("local")}}
+	class := &storagev1.StorageClass{VolumeBindingMode: new(storagev1.VolumeBindingWaitForFirstConsumer)}
+	class.Name = "local"
+	store := func() { v.setVolumeClaim("team", "data", volumeClaimOf(claim)) }
+	for i, step := range []struct {
+		change func()
+		want   string
+	}{
+		{func() {}, `"data" not found`},
+		{store, "unbound immediate"},
+		{func() { v.setStorageClass(class, true) }, ""},
+		{func() { claim.Spec.VolumeName = "pv"; store() }, "unbound immediate"},
+		{func() { claim.Annotations = map[string]string{"pv.kubernetes.io/bind-completed": "yes"}; store() }, ""},
+		{func() { claim.DeletionTimestamp = &claim.CreationTimestamp; store() }, "being deleted"},
+		{func() { claim.Status.Phase = v1.ClaimLost; store() }, "non-existent"},
+		{func() { v.setVolumeClaim("team", "data", volumeClaim{}) }, "not found"},
+	} {
+		step.change()
+		if got := v.sync().pods["p"].Member.ClaimProblem; !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
+			t.Errorf("step %d: got %q, want %q", i, got, step.want)
 		}
 	}
 }

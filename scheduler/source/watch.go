@@ -112,6 +112,7 @@ func New(cfg Config) (*Source, error) {
 	// starts them with the other informers.
 	cfg.Informers.Core().V1().PersistentVolumes().Informer()
 	cfg.Informers.Core().V1().PersistentVolumeClaims().Informer()
+	cfg.Informers.Storage().V1().StorageClasses().Informer()
 	cfg.Informers.Core().V1().Namespaces().Informer()
 	// kube-scheduler does not read these kinds, so unused fields can be removed from the cached objects.
 	must(cfg.Informers.Batch().V1().Jobs().Informer().SetTransform(trimOwner))

@@ -127,6 +127,9 @@ func (o *outcome) String() string {
 	at := formatTime(o.GoneAt)
 	if o.Fate == explainv1.FateEvicted || o.Fate == explainv1.FateShrinks {
 		at = formatTime(o.EvictedAt)
+		if o.EvictedAt.Before(time.Now()) {
+			at = "once"
+		}
 	}
 	switch {
 	case o.isInReservation:
