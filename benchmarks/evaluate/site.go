@@ -93,6 +93,8 @@ func (s *site) addNodes(text string) error {
 	parts := inlineNodes.FindStringSubmatch(text)
 	if parts == nil && strings.Contains(text, "=") {
 		return fmt.Errorf("invalid value %.80q: use a file, or a value such as 16:cpu=64,memory=512Gi,gpu=8", text)
+	} else if n, err := strconv.Atoi(text); err == nil && n < 0 {
+		return fmt.Errorf("invalid count %d: to try fewer nodes, use --compare-nodes", n)
 	} else if parts == nil {
 		return s.addNodesOfFile(text)
 	}

@@ -60,7 +60,7 @@ var unitsInNames = map[column]map[string]string{
 
 var timeUnits = map[string]string{
 	"ms": "ms", "s": "s", "sec": "s", "seconds": "s", "min": "m", "minutes": "m", "h": "h", "hours": "h",
-	"hhmmss": "s", "hhmm": hoursAndMinutes,
+	"hhmmss": "s", "hmmss": "s", "hhmm": hoursAndMinutes, "hmm": hoursAndMinutes,
 }
 
 // hoursAndMinutes is the unit of a column in which 1:30 is an hour and a half.
