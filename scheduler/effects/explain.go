@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	v1 "k8s.io/api/core/v1"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -86,7 +88,24 @@ func (e *Effects) publishVerdict(ctx context.Context, w *explainWrite) error {
 		}
 		w.conditioned = true
 	}
+	if waiting != nil && !w.conditioned && w.Verdict.Code == gang.Reserved && slices.ContainsFunc(waiting.Spec.Volumes, isClaimed) {
+		if err := e.cfg.setCondition(ctx, waiting, awaitsVolumes(waiting, w.decided)); err != nil {
+			return err
+		}
+		w.conditioned = true
+	}
 	return e.capacity.unmark(ctx, w)
+}
+
+func isClaimed(v v1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
+
+// awaitsVolumes returns the verdict for a pod that stays unbound although its gang has nodes. kube-scheduler writes no condition while
+// volumes are provisioned, so the pod would show an old verdict or none. PodScheduled is left alone, because the bind can come at any time.
+func awaitsVolumes(p *v1.Pod, since time.Time) v1.PodCondition {
+	return v1.PodCondition{
+		Type: v1alpha1.VerdictPodCondition, Status: v1.ConditionTrue, Reason: string(cause.Waiting), LastTransitionTime: metav1.NewTime(since),
+		Message: "waiting for volumes: its nodes are reserved; if this lasts, see kubectl describe pvc -n " + p.Namespace,
+	}
 }
 
 // representative returns the one waiting pod of a gang that receives the PodScheduled condition on behalf of all its

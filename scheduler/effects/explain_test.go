@@ -119,6 +119,19 @@ func TestLastingStatesArePublished(t *testing.T) {
 	b.writes("create events", "patch pods/status")
 }
 
+func TestAStartThatWaitsForVolumesIsPublishedWithoutPodScheduled(t *testing.T) {
+	b := newBench(t)
+	d := b.addPod("d")
+	b.cfg.Pod(d).Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{Ephemeral: &v1.EphemeralVolumeSource{}}}}
+	b.Do(explain(driver, app, gang.Reserved, d))
+	b.clock.Step(collectingDelay)
+	b.flush(app)
+	b.writes("create events", "patch pods/status")
+	if c := b.scheduled("d"); c != nil {
+		t.Errorf("condition %+v", c)
+	}
+}
+
 func TestEndedGangPublishesNoVerdict(t *testing.T) {
 	b := newBench(t)
 	b.Do(explain(driver, app, gang.NoRoom))
