@@ -34,12 +34,22 @@ func TestEstimatesMatchTheStartsIfRuntimesAreExact(t *testing.T) {
 		s.nodes(nodes, 1, 0)
 		spec := queue.Spec{Name: "a", Weight: 1, Backfill: rapid.Bool().Draw(t, "backfill")}
 		spec.MaxRunning = rapid.Int64Range(0, 1).Draw(t, "maxRunning")
+		spec.UserTurns = new(rapid.Bool().Draw(t, "turns"))
 		s.SetQueue(spec)
+		user := rapid.SampledFrom([]string{"ann", "bob", "cy"})
+		for i := range rapid.IntRange(0, 3).Draw(t, "earlier jobs") {
+			s.submit(workload{name: fmt.Sprint("e", i), queue: "a", minimum: 1, replicas: 1, shape: one, runtime: time.Second, user: user.Draw(t, "user")})
+		}
+		if rapid.Bool().Draw(t, "window") {
+			s.addWindow(time.Minute, 40*time.Minute, nil, "n0")
+			s.run(2 * time.Minute)
+		}
 		var jobs []*workload
 		for i := range rapid.IntRange(2, 14).Draw(t, "jobs") {
 			pods := rapid.IntRange(1, nodes).Draw(t, "pods")
 			runtime := time.Hour << rapid.IntRange(0, 2).Draw(t, "hours")
-			jobs = append(jobs, s.submit(workload{name: fmt.Sprint("j", i), queue: "a", minimum: pods, replicas: pods, shape: one, runtime: runtime}))
+			jobs = append(jobs, s.submit(workload{name: fmt.Sprint("j", i), queue: "a", minimum: pods, replicas: pods, shape: one, runtime: runtime,
+				user: user.Draw(t, "user")}))
 		}
 		s.run(time.Minute)
 		expected, now := estimates(s.World), s.Now
@@ -230,11 +240,15 @@ func TestABacklogLeavesTheHypotheticalGangsOfOtherQueuesAnEstimate(t *testing.T)
 func TestEstimatesKeepABookingForTheEndOfAWindow(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(2, 4, 0)
-	s.queues(queue.Spec{Name: "a", Weight: 1, Backfill: true})
+	s.queues(queue.Spec{Name: "a", Weight: 1, Backfill: true, UserTurns: new(true)})
+	s.submit(timed("earlier", "a", 1, time.Second, "n1"))
 	s.addWindow(time.Minute, 30*time.Minute, nil, "n0")
 	s.run(2 * time.Minute)
-	jobs := []*workload{s.submit(timed("wide", "a", 8, time.Hour, "n0", "n1")), s.submit(timed("long", "a", 2, 5*time.Hour, "n0", "n1"))}
-	s.want(0, 0)
+	wide, long := timed("wide", "a", 8, time.Hour, "n0", "n1"), timed("long", "a", 2, 5*time.Hour, "n0", "n1")
+	wide.user, long.user = "ann", "bob"
+	jobs := []*workload{s.submit(wide), s.submit(long)}
+	s.want(0, 0, 0)
+	s.wantMessage(jobs[0], "after the window")
 	all := estimates(s.World)
 	s.run(3 * time.Hour)
 	for _, j := range jobs {

@@ -47,9 +47,7 @@ func (m *Machine) shouldRepublish(g *group) bool {
 		if g.shown.mightNotFit || g.checks.tooBig {
 			v = withSizeOfCluster(m, g, v)
 		}
-		if v.Code == gang.InWindow { // The summary names the occurrence.
-			v = withWindows(m, g, v)
-		}
+		v = withWindows(m, g, v) // The summary names the occurrence.
 		if summary = v.Describe().Summary; summary == g.shown.summary {
 			return false
 		}

@@ -251,7 +251,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	if g.hasClaimProblem() && (AwaitsTurn(code) || code == gang.Vetoed) {
 		v := gang.Unplaceable(g.claimProblem, 0)
 		v.Code, v.Queue = code, g.queueName()
-		v.Words.Fix = "Create the claims of pod " + v.Veto.Pod + ", or check their names and storage classes."
+		v.Words.Fix = "Each claim of pod " + v.Veto.Pod + " must exist, and have a storage class that can bind it."
 		return v
 	}
 	if code == gang.AtLimit || code == gang.NeverInQueue {

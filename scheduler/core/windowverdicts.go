@@ -44,6 +44,9 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 		worst = closed[i]
 	}
 	evidence, fix := g.describeStayUntil(worst)
+	if v.Code == gang.NoRoom && needsClosedNodes(m, g) { // It is booked for the end of the windows.
+		v.Words.Summary = v.Describe().Summary + ", after the window " + closed[len(closed)-1].Name
+	}
 	if v.Code != gang.InWindow {
 		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
 	}

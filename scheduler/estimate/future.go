@@ -116,7 +116,7 @@ func (f *future) enqueue(given *Waiter) {
 	w.stay.IsIn = func(above string) bool { return f.queues.IsIn(given.Rank.Queue, above) }
 	w.cost = f.History.Cost(new(f.runOf(w)), awaited.Demand.All.Share(f.book.ForGangs()), f.now)
 	f.waiting[id] = w
-	f.queues.Add(w.rank.Entry)
+	f.queues.AddAtTurn(w.rank.Entry)
 	f.queues.SetRequest(id, awaited.Demand.All)
 	f.queues.SetPending(id, w.rank.Queue, awaited.Demand)
 	if w.NotBefore.After(f.now) {

@@ -75,7 +75,6 @@ func (p *pass) considerFrom(e queue.Entry) {
 	if p.skips(w) {
 		return
 	}
-	w.rank.Entry = e // The turns of users change.
 	class := w.Options[0].Class
 	if !p.led[line{e.Queue, class}] || !p.queues.Backfills(e.Queue) {
 		p.consider(w)
@@ -98,7 +97,7 @@ func (p *pass) consider(w *waiter) {
 	if p.skips(w) {
 		return
 	}
-	p.considered[w] = true
+	p.considered[w], w.rank.Turn = true, p.queues.TurnOf(w.rank.Entry) // The turns of users change.
 	name, awaited := w.rank.Queue, &w.Options[0]
 	run, obstacle := p.runOf(w), admission.None
 	var end time.Time

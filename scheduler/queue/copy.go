@@ -17,6 +17,7 @@ func (t *Tree) Copy() *Tree {
 	c.nominal, c.unusable, c.total, c.policy, c.spent, c.now = t.nominal, t.unusable, t.total, t.policy, t.spent, t.now
 	for _, n := range t.list {
 		own := c.node(n.Name)
+		own.users.served = n.users.served
 		if own.Spec, own.declared = n.Spec, n.declared; n.past != nil {
 			own.past = new(*n.past)
 			own.past.Average = maps.Clone(n.past.Average)
@@ -29,6 +30,16 @@ func (t *Tree) Copy() *Tree {
 	c.rebuild()
 	c.Advance(t.now)
 	return c
+}
+
+// AddAtTurn is like Add, for an entry of the tree that was copied. Its user keeps the turn.
+func (t *Tree) AddAtTurn(e Entry) {
+	t.Add(e)
+	n := t.nodes[e.Queue]
+	if u := n.users.byUser[e.User]; u != nil && e.Turn != 0 && e.Turn != lastTurn {
+		u.turn = e.Turn
+		n.assignTurn(u.first)
+	}
 }
 
 // Discharge lowers the charge of a gang.

@@ -17,6 +17,10 @@ import (
 // policiesTable returns a table of the queues that have policies for sharing over time. It can have no rows.
 func policiesTable(queues []branch, u unit) *output.Table {
 	t := &output.Table{Headings: []string{"QUEUE", "POLICIES"}}
+	shown := u
+	if slices.ContainsFunc(queues, func(q branch) bool { _, hasGPUs := q.PastUsage[resource.GPU]; return hasGPUs }) {
+		shown = unitOf(resource.GPU)
+	}
 	for i := range queues {
 		q := &queues[i]
 		var parts []string
@@ -33,10 +37,6 @@ func policiesTable(queues []branch, u unit) *output.Table {
 			parts = append(parts, "users take turns")
 		}
 		if q.UsageHalfLife != "" {
-			shown := u
-			if _, hasGPUs := q.PastUsage[resource.GPU]; hasGPUs {
-				shown = unitOf(resource.GPU)
-			}
 			past := strings.Replace(shown.format(q.PastUsage), "-", "0", 1)
 			parts = append(parts, fmt.Sprintf("has used %s %s on average (half-life %s)", past, shown.heading, q.UsageHalfLife))
 		}
