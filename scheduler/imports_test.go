@@ -40,7 +40,7 @@ var rules = map[string]rule{
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking preemption"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
-	"window":     {pure: true, knows: "gang cluster booking internal/job/timetable"},
+	"window":     {pure: true, knows: "gang cluster ledger planner booking internal/job/timetable"},
 	"estimate":   {pure: true, knows: "ordered resource gang cluster ledger planner queue booking admission window"},
 	"core":       {pure: true, knows: "estimate window ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpupacking"},
 	"journal":    {pure: true, knows: "resource core"},
@@ -48,7 +48,7 @@ var rules = map[string]rule{
 	"learned": {knows: "core api/v1alpha1", objects: true},
 	"explain": {knows: "estimate booking window ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity internal/input/timespan"},
 	"source":  {knows: "window internal/job/timetable ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/gpuhours internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podcharge internal/pod/podclass", objects: true},
-	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podcharge internal/pod/podclass", objects: true},
+	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/job/cause internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podcharge internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
 	"hold":       {knows: "gang core", objects: true, framework: true},

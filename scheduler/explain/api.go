@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	schedulingv1 "k8s.io/api/scheduling/v1"
-
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/resource"
@@ -37,8 +35,8 @@ type API struct {
 	Shape func(*v1.WhatIf, *v1.Members) gang.Shape
 	// Settings returns the settings that the template of hypothetical pods declares for its gang.
 	Settings func(*v1.Members) (gang.Gang, error)
-	// Priority returns a PriorityClass, or the default class for an empty name. It returns nil if the class does not exist.
-	Priority func(class string) *schedulingv1.PriorityClass
+	// Priority describes a PriorityClass, or the default class for an empty name.
+	Priority func(class string) (value int64, neverPreempts, exists bool)
 	// PodsOf returns the pods that belong to an object, such as a Deployment, and the gangs of the object's pods that
 	// have scheduling gates. An empty kind matches all kinds. PodsOf may be nil.
 	PodsOf func(namespace, kind, name string) ([]gang.PodID, []gang.ID)

@@ -13,9 +13,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	corev1 "k8s.io/api/core/v1"
-	schedulingv1 "k8s.io/api/scheduling/v1"
-
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
@@ -61,9 +58,8 @@ func caller(w *coretest.World, namespaces ...string) *explain.API {
 			return gang.Shape{Request: resource.Vector{MilliCPU: m.Template.Spec.Containers[0].Resources.Requests.Cpu().MilliValue()}}
 		},
 		Settings: func(*v1.Members) (gang.Gang, error) { return gang.Gang{}, nil },
-		Priority: func(class string) *schedulingv1.PriorityClass {
-			never := corev1.PreemptNever
-			return map[string]*schedulingv1.PriorityClass{"": {}, "high": {Value: 1000}, "patient": {Value: 1000, PreemptionPolicy: &never}}[class]
+		Priority: func(class string) (int64, bool, bool) {
+			return map[string]int64{"high": 1000, "patient": 1000}[class], class == "patient", class != "typo"
 		},
 		Admits:  func(r *http.Request) bool { return r.URL.Query().Get("limit") != "7" },
 		MayList: func(_ *http.Request, n string) (bool, error) { return slices.Contains(namespaces, n), nil },

@@ -7,9 +7,6 @@ import (
 	"math"
 	"net/http"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
-
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
@@ -196,14 +193,14 @@ func (a *API) priorityOf(q *v1.WhatIf) (priority int64, neverPreempts bool, err 
 	highest := int64(math.MinInt64)
 	for i := range q.Members {
 		name := q.Members[i].Template.Spec.PriorityClassName
-		switch class := a.Priority(name); {
-		case class == nil && q.Priority == 0 && q.InPlaceOf == nil:
+		switch value, never, exists := a.Priority(name); {
+		case !exists && q.Priority == 0 && q.InPlaceOf == nil:
 			return 0, false, &v1.Problem{
 				Title: fmt.Sprintf("the PriorityClass %.64q does not exist", name), Status: http.StatusBadRequest,
 				Detail: "correct priorityClassName, or remove it", Code: v1.UnknownPriorityClass,
 			}
-		case class != nil && int64(class.Value) > highest:
-			highest, neverPreempts = int64(class.Value), ptr.Deref(class.PreemptionPolicy, "") == corev1.PreemptNever
+		case exists && value > highest:
+			highest, neverPreempts = value, never
 		}
 	}
 	if q.Priority != 0 || q.InPlaceOf != nil {

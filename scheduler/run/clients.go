@@ -111,6 +111,6 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 	e.feed, e.writes, e.podsOf, e.uncharged = in, out, in.PodsOf, in.Uncharged
 	e.imagePullStatus = out.ImagePullStatus
 	e.quarantine = in.Quarantine
-	e.pod, e.withNodeGroups, e.expectedShape, e.priority = in.Pod, in.WithNodeGroups, in.ExpectedShape, in.PriorityClass
+	e.pod, e.withNodeGroups, e.expectedShape, e.priority = in.Pod, in.WithNodeGroups, in.ExpectedShape, in.Priority
 	return nil
 }

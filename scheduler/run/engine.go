@@ -9,7 +9,6 @@ import (
 	"time"
 
 	v1 "k8s.io/api/core/v1"
-	schedulingv1 "k8s.io/api/scheduling/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -79,8 +78,8 @@ type engine struct {
 	// expectedShape returns the requests and placement constraints that a future pod would have in a gang that names
 	// the given queue.
 	expectedShape func(pod *v1.Pod, queue string, gpuMemory apiresource.Quantity) gang.Shape
-	// priority returns a PriorityClass, or nil.
-	priority func(class string) *schedulingv1.PriorityClass
+	// priority describes a PriorityClass.
+	priority func(class string) (value int64, neverPreempts, exists bool)
 }
 
 // dispatch passes each decision to the component that carries it out, in order. It runs in the decision loop's

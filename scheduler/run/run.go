@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	schedulingv1 "k8s.io/api/scheduling/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/apiserver/pkg/server/healthz"
@@ -78,7 +77,7 @@ func (e *engine) endpoints(ready <-chan struct{}, watchdog *leaderelection.Healt
 				Querier: e.loop, Leads: e.leads, MayList: mayListPods(may), Admits: newCallers(clock.RealClock{}).admits,
 				UserOf: e.userOf, Window: source.SupposeWindow, Estimates: e.estimates,
 				Now: time.Now, Shape: e.shapeOf, Settings: settingsOf, PodsOf: e.podsOf, PrePull: e.prePull, Quarantine: e.quarantine,
-				Priority: func(class string) *schedulingv1.PriorityClass { return e.priority(class) },
+				Priority: func(class string) (int64, bool, bool) { return e.priority(class) },
 			}
 			cluster := &visibility.API{Explain: api}
 			if lease != nil {

@@ -1,13 +1,23 @@
 package source
 
 import (
+	v1 "k8s.io/api/core/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 )
 
-// PriorityClass returns the class that the API server gives to a pod, or nil if it does not exist. An empty name selects the cluster's
-// default class. The caller must not change the result.
-func (s *Source) PriorityClass(name string) *schedulingv1.PriorityClass {
+// Priority returns the priority and the preemption policy that the API server gives to a pod with a PriorityClass. An empty name selects
+// the cluster's default class.
+func (s *Source) Priority(name string) (value int64, neverPreempts, exists bool) {
+	class := s.priorityClass(name)
+	if class == nil {
+		return 0, false, false
+	}
+	return int64(class.Value), ptr.Deref(class.PreemptionPolicy, "") == v1.PreemptNever, true
+}
+
+func (s *Source) priorityClass(name string) *schedulingv1.PriorityClass {
 	if name != "" {
 		found, _ := s.priorities.Get(name) // The only error is that the class does not exist.
 		return found

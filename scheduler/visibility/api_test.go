@@ -12,7 +12,6 @@ import (
 	"time"
 
 	apidiscoveryv2 "k8s.io/api/apidiscovery/v2"
-	schedulingv1 "k8s.io/api/scheduling/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -51,9 +50,8 @@ func world() *explain.API {
 		}
 	}
 	return &explain.API{
-		Settings: func(*explainv1.Members) (gang.Gang, error) { return gang.Gang{}, nil },
-		Priority: func(string) *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} },
-		Querier:  direct{w.Machine}, Leads: func() (string, bool) { return "", true }, Now: func() time.Time { return w.Now },
+		Settings: func(*explainv1.Members) (gang.Gang, error) { return gang.Gang{}, nil }, Priority: func(string) (int64, bool, bool) { return 0, false, true },
+		Querier: direct{w.Machine}, Leads: func() (string, bool) { return "", true }, Now: func() time.Time { return w.Now },
 		Admits:  func(*http.Request) bool { return true },
 		MayList: func(_ *http.Request, namespace string) (bool, error) { return namespace == "blue", nil },
 		Shape:   func(*explainv1.WhatIf, *explainv1.Members) gang.Shape { return gangtest.Shape(1, 1) },
