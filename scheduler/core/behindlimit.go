@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ordered"
 )
 
 // A limit of a queue must not hide that a gang fits no node. The published verdict follows the nodes, although such a gang may get no
@@ -48,9 +47,9 @@ func reviewSizes(m *Machine) {
 		}
 		return big
 	}
-	for _, id := range ordered.Keys(m.groups) {
-		if g := m.groups[id]; g.phase == Waiting && namesLimit(g.explained) && (g.shown.mightNotFit || isTooBig(g)) {
-			g.shown.mightNotFit, m.reviewed[id] = true, true
+	for e := range m.queues.All() {
+		if g := m.groups[e.Gang]; g != nil && g.phase == Waiting && namesLimit(g.explained) && (g.shown.mightNotFit || isTooBig(g)) {
+			g.shown.mightNotFit, m.reviewed[e.Gang] = true, true
 		}
 	}
 }
