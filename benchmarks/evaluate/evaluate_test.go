@@ -196,3 +196,9 @@ func TestQueuesWithoutJobsAndAMissingStartAreNoted(t *testing.T) {
 	}, "--nodes 1:cpu=8 --queues q.yaml")
 	requireAll(t, text, "is in these queues: mllab", "the weight 1: ml-lab", "no column start")
 }
+
+func TestANegativeCountOfNodesNamesTheFlagForFewerNodes(t *testing.T) {
+	if err := new(site).addNodes("-2"); err == nil || !strings.Contains(err.Error(), "--compare-nodes") {
+		t.Errorf("got %v", err)
+	}
+}

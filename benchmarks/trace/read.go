@@ -149,9 +149,13 @@ func value[T any](r *reader, c column, expected string, parse func(string) (T, e
 	if isAbsent(text) {
 		return v
 	}
-	if unit := r.units[c]; unit == hoursAndMinutes {
-		text += ":00"
-	} else if unit != "" {
+	unit := r.units[c]
+	if unit == hoursAndMinutes {
+		if unit = "h"; strings.Count(text, ":") == 1 {
+			text += ":00"
+		}
+	}
+	if unit != "" {
 		if n, err := r.parseNumber(text, math.MaxFloat64); err == nil {
 			text = strconv.FormatFloat(n, 'f', -1, 64) + unit
 		}

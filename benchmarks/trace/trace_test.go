@@ -229,6 +229,8 @@ func TestTheNameOfAColumnCanGiveItsUnit(t *testing.T) {
 	for _, text := range []string{
 		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,90,64,2",
 		"submit,gpus,Duration (hh:mm),memory,Time limit (hh:mm:ss)\n0,1,1:30,64Gi,2:00:00",
+		"submit,gpus,Duration (hh:mm),memory,Time limit (h:mm)\n0,1,1:30:00,64Gi,2",
+		"submit,gpus,Duration (hh:mm),memory,Time limit (h:mm)\n0,1,90m,64Gi,2h",
 		"submit,gpus,duration_ms,memory,time_limit\n0,1,5400000,64Gi,7200",
 		"submit;gpus;duration_hours;mem_mb;TimelimitRaw\n0;1;1,5;65536;120",
 		"submit,gpus,Runtime (min),Memory (GB),time_limit_hours\n0,1,1:30:00,64Gi,120m",
