@@ -48,7 +48,7 @@ var rules = map[string]rule{
 	"learned": {knows: "core api/v1alpha1", objects: true},
 	"explain": {knows: "estimate booking window ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity internal/input/timespan"},
 	"source":  {knows: "window internal/job/timetable ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/gpuhours internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podcharge internal/pod/podclass", objects: true},
-	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/job/cause internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podcharge internal/pod/podclass", objects: true},
+	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podcharge internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
 	"hold":       {knows: "gang core", objects: true, framework: true},

@@ -175,3 +175,8 @@ func hasNodes(h *Hold) bool { return len(h.On) > 0 }
 func (h *Hold) MayFollow(end time.Time) bool {
 	return h != nil && h.Found && (!h.Known || !end.After(h.At))
 }
+
+// countsOnWindowEnd reports whether the booked start may depend on the end of a window, which an administrator can postpone.
+func (h *Hold) countsOnWindowEnd() bool {
+	return h.Request.Gaps != nil && !h.Request.Gaps.Next(time.Time{}).After(h.At)
+}

@@ -168,16 +168,21 @@ func (q *quota) Counts(id gang.ID) bool {
 }
 
 // Suffices implements booking.Quota.
-func (q *quota) Suffices(ended []booking.Ending) bool { return q.sufficesBeside(ended, nil) }
+func (q *quota) Suffices(ended []booking.Ending, at time.Time) bool {
+	return q.sufficesBeside(ended, at, nil)
+}
 
 // evicted is the prefix of the hypothetical account that subtracts the quota of a victim.
 const evicted = "evicted "
 
 // sufficesBeside reports whether the hold has quota at its start, and still has it when the earlier holds start, while another
 // claim runs. That claim can be nil.
-func (q *quota) sufficesBeside(ended []booking.Ending, c *Claim) bool {
+func (q *quota) sufficesBeside(ended []booking.Ending, at time.Time, c *Claim) bool {
 	future, gone := q.table.cluster.Queues.Future(), map[gang.ID]bool{}
-	suffices := func(more []booking.Ending) bool {
+	suffices := func(h *Hold, more []booking.Ending, at time.Time) bool {
+		if h.Request.Gaps != nil && at.After(future.WindowsEnded) { // Other holds assume that no window ends.
+			future.WindowsEnded = at
+		}
 		for _, e := range more {
 			gone[e.Gang] = true
 			if c != nil && !c.evicts[e.Gang].IsZero() {
@@ -192,9 +197,9 @@ func (q *quota) sufficesBeside(ended []booking.Ending, c *Claim) bool {
 			future.Start(evicted+id, q.table.cluster.Queues.ChargedTo(id), queue.Demand{All: freed.Scale(-1)})
 		}
 	}
-	return suffices(ended) && !slices.ContainsFunc(q.earlier, func(e *Hold) bool {
+	return suffices(q.hold, ended, at) && !slices.ContainsFunc(q.earlier, func(e *Hold) bool {
 		future.Start(e.Gang, e.Queue, e.Demand)
-		return !suffices(e.Frees)
+		return !suffices(e, e.Frees, e.At)
 	})
 }
 
@@ -208,5 +213,5 @@ func (t *Table) KeepsQuota(h *Hold, c *Claim) bool {
 	if !limited {
 		q = &quota{table: t, hold: h}
 	}
-	return q.sufficesBeside(future.EndedBy(t.nodesFrom(h, h.At)), c)
+	return q.sufficesBeside(future.EndedBy(t.nodesFrom(h, h.At)), h.At, c)
 }

@@ -239,7 +239,7 @@ func (t *Table) shareLimit(a, b *Claim) bool {
 
 // CanPromise reports whether the start time of a booking can now be guaranteed without denying another gang its rights.
 func (t *Table) CanPromise(h *Hold) bool {
-	if h.Promised || !h.Known || h.disturbed || h.Repairs || len(h.After) == 0 || !h.Request.MinFree.IsZero() || h.Request.Gaps != nil {
+	if h.Promised || !h.Known || h.disturbed || h.Repairs || len(h.After) == 0 || !h.Request.MinFree.IsZero() || h.countsOnWindowEnd() {
 		return false
 	}
 	against := t.Against(&h.Rank)

@@ -36,8 +36,8 @@ type Future struct {
 
 // Quota predicts the quota of a waiting gang.
 type Quota interface {
-	// Suffices reports whether the gang has quota after other gangs have ended.
-	Suffices(ended []Ending) bool
+	// Suffices reports whether the gang has quota after other gangs have ended, and the windows that end by a time.
+	Suffices(ended []Ending, at time.Time) bool
 	// Counts reports whether another gang uses that quota.
 	Counts(gang.ID) bool
 }
@@ -75,8 +75,11 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 			break
 		}
 		free, fits := f.earliest(r.Eventually(), from)
-		if !fits {
+		if !fits && f.HasQuota(f.Endings, from) {
 			break
+		} else if !fits { // The end of a later window might add quota.
+			from = r.Gaps.Next(from)
+			continue
 		}
 		if later, ok := f.earliestOnOpenNodes(r.At(from), from); ok && (!found || later.At.Before(b.At)) {
 			b, found = later, true
@@ -109,7 +112,7 @@ func (f *Future) earliest(r planner.Request, from time.Time) (Booking, bool) {
 		shares = found
 		return true
 	}
-	forQuota := sort.Search(len(f.Endings)+1, func(ended int) bool { return f.HasQuota(f.Endings[:ended]) })
+	forQuota := sort.Search(len(f.Endings)+1, func(ended int) bool { return f.HasQuota(f.Endings[:ended], from) })
 	before := 0
 	if !from.IsZero() {
 		before = f.endedBy(from)
@@ -139,8 +142,10 @@ func (f *Future) earliest(r planner.Request, from time.Time) (Booking, bool) {
 	return f.book(&r, f.Endings[ended-1].At, shares), true
 }
 
-// HasQuota reports whether the quota suffices after the given gangs have ended.
-func (f *Future) HasQuota(ended []Ending) bool { return f.Quota == nil || f.Quota.Suffices(ended) }
+// HasQuota reports whether the quota suffices after the given gangs have ended, and the windows that end by a time.
+func (f *Future) HasQuota(ended []Ending, at time.Time) bool {
+	return f.Quota == nil || f.Quota.Suffices(ended, at)
+}
 
 // book returns the booking of a placement that is possible at a time.
 func (f *Future) book(r *planner.Request, at time.Time, shares []planner.Share) Booking {
@@ -173,7 +178,7 @@ func (f *Future) listEnds(b *Booking, r *planner.Request) {
 			b.Frees = append(b.Frees, e)
 		}
 	}
-	if r.MinFree.IsZero() && !f.HasQuota(b.After) {
+	if r.MinFree.IsZero() && !f.HasQuota(b.After, b.At) {
 		b.After = slices.DeleteFunc(slices.Clone(f.EndedBy(b.At)), func(e Ending) bool { return !onNodes[e.Gang] && !f.Quota.Counts(e.Gang) })
 	}
 }

@@ -138,7 +138,7 @@ func (f *Forecast) findEarlier(r planner.Request, o *Outlook) bool {
 	switch {
 	case ok && found.At.Before(f.At):
 		f.Booking = found
-	case future.HasQuota(future.EndedBy(f.At)) && (len(r.Wants) == 0 || future.Keeps(&f.Booking, r, nil)):
+	case future.HasQuota(future.EndedBy(f.At), f.At) && (len(r.Wants) == 0 || future.Keeps(&f.Booking, r, nil)):
 		if f.Known { // Other gangs might have been backfilled.
 			future.listEnds(&f.Booking, &r)
 		}

@@ -95,10 +95,6 @@ func (g *group) exceedsCapAlone() bool {
 	return g.phase == Waiting && g.queues.HasCaps() && g.queues.ExceedsCapAlone(g.queueName(), g.queues.Request(g.decl.ID))
 }
 
-func capVerdict(r *queue.Refusal, queueName string) gang.Verdict {
-	return gang.Verdict{Code: quotaCode(r), Queue: queueName, Words: r.Words()}
-}
-
 // describeSecondCap names the limit per user that a gang exceeds in addition to a limit on running gangs.
 func (g *group) describeSecondCap(first *queue.Refusal) []string {
 	if first.Part != queue.Running {

@@ -18,6 +18,9 @@ type Event interface{ isEvent() }
 // NodeSet reports a new or changed node.
 type NodeSet struct{ Node cluster.Node }
 
+// NodesSet reports nodes that one cause has changed, such as a new Flavor. A gang that needs several of them must never see only some.
+type NodesSet struct{ Nodes []cluster.Node }
+
 // NodeGone reports that a node was removed.
 type NodeGone struct{ Name string }
 
@@ -332,13 +335,14 @@ func Kinds() []Event {
 	return []Event{
 		NodeSet{}, NodeGone{}, ZonesReported{}, PodSet{}, PodGone{}, GangSet{}, GangRefused{}, GangGone{}, RunsLearned{}, PastRun{},
 		ReservationFound{}, Synced{}, Assumed{}, AssumeReverted{}, BudgetSet{}, BudgetGone{}, QueueSet{}, QueueGone{}, NamespaceSet{},
-		HoursSpent{}, WindowsSet{},
+		HoursSpent{}, WindowsSet{}, NodesSet{},
 		NodeChosen{}, AtPreBind{}, AtLatch{}, Parked{}, ReservationStored{}, Evicted{}, CapacityRequestFound{}, Tick{},
 		PlanChecked{},
 	}
 }
 
 func (NodeSet) isEvent()           {}
+func (NodesSet) isEvent()          {}
 func (NodeGone) isEvent()          {}
 func (ZonesReported) isEvent()     {}
 func (PodSet) isEvent()            {}

@@ -29,6 +29,7 @@ func (m *Machine) review() {
 
 // explain publishes a gang's verdict if its code or its reason has changed.
 func (m *Machine) explain(g *group) {
+	watchClaims(m, g)
 	code := g.verdictCode()
 	switch {
 	case code == gang.Running && (m.resuming || g.since.code == gang.Leaving):
@@ -51,14 +52,14 @@ func (m *Machine) explain(g *group) {
 		return // replacing ended members does not count as a new start
 	}
 	preemptible := g.decl.NonPreemptible && !g.isNonPreemptible() || g.backfilled().before != ""
-	if g.decl.SinglePod && (code == gang.Reserved || code == gang.Running && !preemptible) {
+	if g.decl.SinglePod && (code == gang.Reserved && !g.awaitsClaims() || code == gang.Running && !preemptible) {
 		return // for a single pod, kube-scheduler publishes this state itself
 	}
 	v := m.verdict(g)
 	if code != g.explained {
-		g.explained, g.shown = code, shown{summary: v.Describe().Summary}
+		g.explained, g.shown = code, shown{}
 	}
-	g.shown.mightNotFit = v.Unplaceable
+	g.shown.summary, g.shown.mightNotFit = v.Describe().Summary, v.Unplaceable
 	var waiting []gang.PodID
 	for _, mem := range g.order {
 		if m.waitsForNode(mem.ID) {

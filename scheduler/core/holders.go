@@ -80,11 +80,12 @@ func (m *Machine) Node(name string) (r NodeRecord, found bool) {
 
 func (m *Machine) nodeRecord(row *cluster.Row) NodeRecord {
 	n := row.Node
-	isInWindow, owners := m.windows.Owners(n.Name)
+	closure, isInWindow := m.windows.Closure(n.Name)
 	return NodeRecord{
 		Name: n.Name, Flavor: n.Flavor, Labels: n.Labels, Ready: n.Ready, Unschedulable: n.Unschedulable,
 		Allocatable: n.Allocatable, Available: row.Free.Positive(),
-		Zones: zoneRecords(row), Holders: m.holders(n.Name), Window: m.windows.ActiveOn(n.Name), InMaintenance: isInWindow && len(owners) == 0,
+		Zones: zoneRecords(row), Holders: m.holders(n.Name), Window: m.windows.ActiveOn(n.Name),
+		InMaintenance: isInWindow && len(closure.Queues) == 0,
 	}
 }
 

@@ -68,6 +68,7 @@ func (m *Machine) openIfReady(g *group) {
 		m.openLatch(g)
 	case !g.preBinds:
 		g.preBinds = true
+		watchClaims(m, g)
 		m.decide(OpenPreBind{Gang: g.decl.ID, Epoch: g.epoch})
 	}
 }

@@ -196,6 +196,10 @@ func (m *Machine) apply(e Event) {
 	switch e := e.(type) {
 	case NodeSet:
 		m.nodeSet(e.Node)
+	case NodesSet:
+		for _, n := range e.Nodes {
+			m.nodeSet(n)
+		}
 	case NodeGone:
 		m.nodeGone(e.Name)
 	case ZonesReported:

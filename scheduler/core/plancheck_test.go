@@ -504,5 +504,9 @@ func TestAMissingClaimIsNamedBeforeTheTurnOfItsGang(t *testing.T) {
 		if e := estimates(w)[id]; e.At.IsZero() != (claim != "") {
 			t.Errorf("with the problem %q, the estimate is %+v", claim, e)
 		}
+		roles := []gang.Role{{Name: "worker", Min: 1, Expected: true, Shape: cores(1)}}
+		if p, _ := w.Machine.WhatIfInstead(id, "", roles); p.Verdict.Unplaceable != (claim != "") {
+			t.Errorf("with the problem %q, a smaller gang gets %s", claim, p.Verdict)
+		}
 	}
 }

@@ -28,8 +28,8 @@ func (m *Machine) preemptForCapacity(g *group) bool {
 // would not let that gang start.
 func (m *Machine) preemptForQuota(g *group) bool {
 	lacks := g.quota.lacks
-	return !lacks.Never && !lacks.OfPart() && (!lacks.Behind || g.isOwedQuota()) && m.holds.Preemptions().Exclusive() == nil &&
-		m.tryPreempt(g, preemption.Reclaim)
+	return !lacks.Never && !lacks.AwaitsWindow && !lacks.OfPart() && (!lacks.Behind || g.isOwedQuota()) &&
+		m.holds.Preemptions().Exclusive() == nil && m.tryPreempt(g, preemption.Reclaim)
 }
 
 // isOwedQuota reports whether a gang within its fair share lacks quota because its parent queue is above the parent's

@@ -32,6 +32,8 @@ type Record struct {
 	Start *Start `json:"start,omitempty"`
 	// Ends is the expected end of a started gang, if known.
 	Ends time.Time `json:"ends,omitzero"`
+	// EvictingWindow names the first window that will evict pods of a running gang, with its times.
+	EvictingWindow string `json:"evictingWindow,omitempty"`
 	// Forecast is the predicted end of a started gang that declares no runtime.
 	Forecast *Forecast `json:"forecast,omitempty"`
 	// Slots lists the gang's slots, each with the pod that has claimed it.
@@ -70,7 +72,10 @@ func (m *Machine) record(g *group) Record {
 	r := m.brief(g)
 	r.Extra, r.WaitsForLent = m.extraOf(g, true), g.need().sum().HasLent()
 	if r.Verdict = m.withRuledOutNodes(g, r.Verdict); r.Verdict.Code == gang.Running && !r.NonPreemptible {
-		r.Verdict = r.Verdict.Add(m.queues.DescribeExcess(r.Queue, m.book.Charge(r.Gang))...).Add(g.describeNextWindow()...)
+		r.Verdict = r.Verdict.Add(m.queues.DescribeExcess(r.Queue, m.book.Charge(r.Gang))...)
+		if w := g.nextWindow(); w != nil {
+			r.Verdict, r.EvictingWindow = r.Verdict.Add("Unless it ends before, its pods are evicted because "+evictedFor(w)+"."), w.String()
+		}
 	}
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		slot := SlotRecord{Role: s.Role, Node: s.Node, Elastic: s.Elastic, Request: s.Shape.Request}

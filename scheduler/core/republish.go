@@ -27,28 +27,22 @@ type shown struct {
 	mightNotFit bool
 }
 
-// recordUpdate records that a summary was published again, and doubles the interval until the next update.
-func (t *shown) recordUpdate(summary string, now time.Time) {
-	t.summary, t.pause = summary, max(minRepeat, min(2*t.pause, maxRepeat))
+// pauseUpdates records that a summary was published again, and doubles the interval until the next update.
+func (t *shown) pauseUpdates(now time.Time) {
+	t.pause = max(minRepeat, min(2*t.pause, maxRepeat))
 	t.next = now.Add(t.pause)
 }
 
 // shouldRepublish reports whether a gang's published verdict is out of date although its code is unchanged. If the rate
 // limit forbids an update now, shouldRepublish schedules a later update and returns false.
 func (m *Machine) shouldRepublish(g *group) bool {
-	summary := g.shown.summary
 	switch {
 	case g.phase == Started && g.explained == gang.Short && !m.waitsForNode(g.shown.pod) && len(g.need().members) > 0:
 		// A new pod of the gang is waiting. The pod needs its condition now, because autoscalers act on that condition.
-	case g.phase != Collecting && g.phase != Waiting || g.isRetrying():
+	case g.phase != Collecting && g.phase != Waiting && !g.awaitsClaims() || g.isRetrying():
 		return false // in the other states the code is sufficient
 	default:
-		v := m.reason(g)
-		if g.shown.mightNotFit || g.checks.tooBig {
-			v = withSizeOfCluster(m, g, v)
-		}
-		v = withWindows(m, g, v) // The summary names the occurrence.
-		if summary = v.Describe().Summary; summary == g.shown.summary {
+		if headline(m, g, g.shown.mightNotFit || g.checks.tooBig).Describe().Summary == g.shown.summary {
 			return false
 		}
 	}
@@ -56,7 +50,7 @@ func (m *Machine) shouldRepublish(g *group) bool {
 		m.explainAt(g, g.shown.next)
 		return false
 	}
-	g.shown.recordUpdate(summary, m.now)
+	g.shown.pauseUpdates(m.now)
 	return true
 }
 
@@ -101,8 +95,8 @@ func (m *Machine) explainExtra(g *group) {
 	}
 	v := m.whyExtraWait(g, waiting)
 	if summary := v.Describe().Summary; summary != x.summary || !m.waitsForNode(x.pod) {
-		x.recordUpdate(summary, m.now)
-		x.verdict, x.pod = v, waiting[len(waiting)-1].ID
+		x.pauseUpdates(m.now)
+		x.summary, x.verdict, x.pod = summary, v, waiting[len(waiting)-1].ID
 		v.Elastic = true // The status of a job repeats the message of its pod.
 		m.decide(ExplainExtra{Gang: g.decl.ID, Pod: x.pod, Verdict: v})
 	}

@@ -15,8 +15,10 @@ import (
 // settleGroup reconciles one gang after a change.
 func (m *Machine) settleGroup(g *group) {
 	g.adoptVolumes()
-	if g.phase == Started {
+	if g.phase == Started || g.starting() {
 		freeSlotsInWindows(m, g)
+	}
+	if g.phase == Started {
 		m.updateSlots(g)
 		m.noteComplete(g)
 		if g.isOver() {

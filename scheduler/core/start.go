@@ -30,6 +30,9 @@ func (m *Machine) start(g *group) {
 	m.openReserve(g, m.now)
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	g.notePending()
+	if len(m.windows.Current) > 0 {
+		m.touch(g) // sets the alarm for the windows of its nodes
+	}
 	m.revokeEntitlements(g)
 	setGrant(m, g, g.grantAtStart())
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {

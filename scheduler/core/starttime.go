@@ -37,7 +37,7 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case g.overCap() != nil:
 		return &Start{Unknown: waitsForLimit}
-	case g.verdictCode() == gang.InWindow:
+	case b == nil && g.verdictCode() == gang.InWindow:
 		return startAfterWindows(m, g)
 	case b == nil && g.attempt.usesLent:
 		return &Start{Unknown: "lent capacity is not reserved"}

@@ -65,9 +65,18 @@ func (g *group) isRetrying() bool {
 	return false
 }
 
+// headline returns a gang's verdict with its final summary. mightNotFit is false if the gang is known to fit the empty cluster.
+func headline(m *Machine, g *group, mightNotFit bool) gang.Verdict {
+	v := m.reason(g)
+	if mightNotFit {
+		v = withSizeOfCluster(m, g, v)
+	}
+	return withWindows(m, g, v)
+}
+
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
-	v := m.withLimitsOfNodes(g, m.reason(g))
+	v := m.withLimitsOfNodes(g, headline(m, g, true))
 	v = v.Add(g.describeOrder(v.Code)...).Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...).Add(g.describeSpared()...)
 	takesOver := func(pre *preemption.Preemption) bool { return g.mayTakeOver(m.groups[pre.For]) }
 	if waitsForTurn(v.Code) && slices.ContainsFunc(m.holds.Preemptions(), takesOver) {
@@ -122,7 +131,6 @@ var heldReasons = map[admission.Obstacle][]string{
 
 // withLimitsOfNodes adds the causes of a wait that the figures of the queues hide.
 func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
-	v = withWindows(m, g, withSizeOfCluster(m, g, v))
 	if v.Code != gang.OverQuota && v.Code != gang.NeverInQueue && v.Code != gang.NoRoom || v.Unplaceable {
 		return v
 	}
@@ -256,7 +264,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	}
 	if code == gang.AtLimit || code == gang.NeverInQueue {
 		if r := g.overCap(); r != nil {
-			return capVerdict(r, g.queueName()).Add(g.describeSecondCap(r)...)
+			return quotaVerdict(m, r, g.queueName()).Add(g.describeSecondCap(r)...)
 		}
 	}
 	switch {
@@ -307,6 +315,8 @@ func (m *Machine) reason(g *group) gang.Verdict {
 			v.HeldBy = "" // The first search might find services that can be evicted.
 		}
 		return g.preferBorrower(v)
+	case g.awaitsClaims():
+		return g.claimsVerdict()
 	case g.phase == Started:
 		return m.startedVerdict(g, code)
 	case g.phase == Leaving:
@@ -382,7 +392,7 @@ func (g *group) describePreemptionFailure() []string {
 		notes[0] = "The job no longer waits for the pods that were ending: " + g.preemptionFailure + "."
 	}
 	if f := &g.futile; f.until.After(g.now) && f.stuckAt == nil {
-		notes = append(notes, "The next attempt is at "+gang.ExactClock(f.until)+".")
+		notes = append(notes, "Muster tries to preempt again at "+gang.ExactClock(f.until)+".")
 	}
 	return notes
 }

@@ -130,3 +130,53 @@ func TestAVolumeThatAFailedBindHasBoundConfinesAnOptionalMember(t *testing.T) {
 	s.run(time.Minute)
 	s.want(1)
 }
+
+// withSlowVolumes returns a cluster of two nodes whose provisioner does not respond.
+func withSlowVolumes(t *testing.T) *site {
+	c := newWindowSite(t, 2)
+	c.Claims = func(*core.Member) bool { return true }
+	c.Hangs = c.Claims
+	return c
+}
+
+func TestAGangThatWaitsForItsVolumesPublishesTheCause(t *testing.T) {
+	c := withSlowVolumes(t)
+	w := c.add(onePod("slow", "team", 8, time.Hour))
+	published, _ := publishedVerdicts(c.World, w.id())
+	c.replace()
+	for _, want := range []struct {
+		after time.Duration
+		cause cause.Code
+	}{{15 * time.Second, cause.Waiting}, {4 * time.Minute, cause.Waiting}, {time.Minute, cause.VolumeUnavailable}} {
+		c.run(want.after)
+		wantLastSummary(t, *published, "of pod slow-001")
+		r, _ := c.Machine.Record(w.id())
+		if r.Verdict.Cause() != want.cause || r.Verdict.Describe().Summary != (*published)[len(*published)-1] {
+			t.Errorf("want the cause %s; got %s, and published %q", want.cause, r.Verdict, *published)
+		}
+	}
+}
+
+func TestAWindowReleasesAGangThatWaitsForItsVolumes(t *testing.T) {
+	for _, isAnnounced := range []bool{false, true} {
+		c := withSlowVolumes(t)
+		if isAnnounced {
+			c.addWindow(10*time.Minute, time.Hour, nil, "n1")
+		}
+		c.submit(workload{name: "slow", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8), runtime: time.Minute})
+		if c.run(8 * time.Minute); len(c.Board.Held("n1")) != 1 {
+			t.Fatalf("the gang has no nodes\n%s", c.describe())
+		}
+		if !isAnnounced {
+			c.addWindow(0, time.Hour, nil, "n1")
+		}
+		c.run(2 * time.Minute)
+		if c.GoOn(); len(c.Board.Held("n1"))+len(c.Bound) > 0 {
+			t.Errorf("the node is not empty\n%s", c.describe())
+		}
+		c.Hangs = nil
+		if c.run(2 * time.Hour); c.workloads[0].started.IsZero() {
+			t.Errorf("the gang did not run after the window\n%s", c.describe())
+		}
+	}
+}

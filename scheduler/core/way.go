@@ -76,7 +76,7 @@ func (m *Machine) Way(id gang.ID) Timeline {
 		return now.Missing.Short(m.book.Charge(e.Gang)).Equal(now.Missing)
 	})
 	steps, shares := m.steps(r.Request, f, relevant)
-	if shares == nil || !f.HasQuota(relevant) {
+	if shares == nil || !f.HasQuota(relevant, b.At) {
 		steps, shares = m.steps(r.Request, f, after)
 	}
 	way := Timeline{Steps: steps, Placings: placings(m.book, r.Request, shares)}
@@ -114,7 +114,7 @@ func (m *Machine) steps(r planner.Request, f *booking.Future, awaited []booking.
 		}
 		shares, v := planner.Plan(txn.View(), r)
 		next.Role, next.Placed, next.Wanted = v.Role, v.Placed, v.Wanted
-		if v.Code == "" && left > 0 && !f.HasQuota(awaited[:len(awaited)-left]) {
+		if v.Code == "" && left > 0 && !f.HasQuota(awaited[:len(awaited)-left], last) {
 			continue
 		}
 		steps = append(steps, next)

@@ -154,7 +154,8 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {
 		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
 	}
-	f.Verdict = m.withLimitsOfNodes(g, f.Verdict).Add(g.describeOrder(f.Verdict.Code)...).Add(g.describeUnknownFlavors()...)
+	f.Verdict = m.withLimitsOfNodes(g, withWindows(m, g, withSizeOfCluster(m, g, f.Verdict)))
+	f.Verdict = f.Verdict.Add(g.describeOrder(f.Verdict.Code)...).Add(g.describeUnknownFlavors()...)
 	f.Verdict = f.Verdict.Add(describeOutlook(m, g, f.Verdict.Code, f.Start.At)...)
 	return f
 }
@@ -190,7 +191,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	n := g.need()
 	demand := queue.Demand{All: g.quotaWithReserve(n)}
 	if r := predictCaps(m, g, demand.All); r != nil {
-		f.Verdict = capVerdict(r, f.Queue)
+		f.Verdict = quotaVerdict(m, r, f.Queue)
 		return f
 	}
 	refusal := m.turn.Predict(f.Queue, demand)

@@ -36,8 +36,8 @@ func setWindows(m *Machine, all []window.Window) {
 
 // publishWindows applies the active windows of a node to the fair shares, and to the pods outside gangs.
 func publishWindows(m *Machine, node string) {
-	isActive, owners := m.windows.Owners(node)
-	m.book.SetWindow(node, isActive, owners)
+	closure, isActive := m.windows.Closure(node)
+	m.book.SetWindow(node, closure, isActive)
 	m.changedNodes[node] = true
 }
 
@@ -70,6 +70,7 @@ func (g *group) stay() *window.Stay {
 	if g.phase == Waiting {
 		s.Runtime, s.Since = cmp.Or(g.expectedRuntime(), g.decl.TimeLimit), g.decl.Created
 		s.Runtime = min(s.Runtime, cmp.Or(g.decl.TimeLimit, s.Runtime))
+		s.GainsQuota = queues.GainsAtWindowEnd(g.quota.lacks)
 		return s
 	}
 	s.End = g.knownEnd()
@@ -213,19 +214,16 @@ func evictingWindow(m *Machine, g *group) *window.Window {
 	return nil
 }
 
-// freeSlotsInWindows gives up the capacity that a started gang holds for future pods on the nodes that it must leave.
+// freeSlotsInWindows gives up the capacity that a gang holds on the nodes that it must leave. That includes the slots of pods
+// that are not bound yet, because they can wait for a volume without end.
 func freeSlotsInWindows(m *Machine, g *group) {
 	if len(m.windows.Current) == 0 {
 		return
 	}
 	due := dueWindows(m, g)
 	for _, s := range m.book.OfGang(g.decl.ID) {
-		switch mem := m.members[s.Claimant]; {
-		case due(s.Node) == nil:
-		case mem == nil:
+		if mem := m.members[s.Claimant]; due(s.Node) != nil && (mem == nil || mem.state != bound) && m.book.Slot(s.ID) != nil {
 			m.loseSlot(s)
-		case mem.state != bound: // Its binding need not change the gang.
-			m.alarmAt(g, m.now.Add(planInterval))
 		}
 	}
 	if slices.ContainsFunc(m.book.Placeholders(g.decl.ID), func(id ledger.SlotID) bool { return due(m.book.Slot(id).Node) != nil }) {
@@ -263,8 +261,8 @@ func leaveWindows(m *Machine, g *group) {
 	}
 }
 
-// describeNextWindow names the first window that will evict pods of a running gang.
-func (g *group) describeNextWindow() []string {
+// nextWindow returns the first window that will evict pods of a running gang, or nil.
+func (g *group) nextWindow() *window.Window {
 	if len(g.windows.Current) == 0 || g.staysInWindows() {
 		return nil
 	}
@@ -278,7 +276,7 @@ func (g *group) describeNextWindow() []string {
 	if first == nil || s.EndsBefore(first) {
 		return nil
 	}
-	return []string{"Unless it ends before, its pods are evicted because " + evictedFor(first) + "."}
+	return first
 }
 
 // evictedFor returns the reason for an eviction by a window.

@@ -520,6 +520,9 @@ func TestARunningGangNamesTheWindowThatWillEvictIt(t *testing.T) {
 	short := s.submit(workload{name: "short", minimum: 1, replicas: 1, shape: withGPUs(1, 1), runtime: time.Hour})
 	s.addWindow(2*time.Hour, time.Hour, nil)
 	s.wantMessage(long, "evicted because the maintenance window window-0")
+	if r, _ := s.Machine.Record(long.id()); r.EvictingWindow != s.Windows[0].String() {
+		t.Errorf("got the window %q", r.EvictingWindow)
+	}
 	if r, _ := s.Machine.Record(short.id()); len(r.Verdict.Describe().Evidence) > 0 {
 		t.Errorf("a job that ends in time got %s", r.Verdict)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	v1 "k8s.io/api/core/v1"
@@ -13,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -55,7 +53,9 @@ func (w *explainWrite) due() time.Time {
 	case gang.Collecting, gang.Behind:
 		return w.decided.Add(transientDelay)
 	case gang.Reserved:
-		return w.decided.Add(collectingDelay)
+		if !w.Verdict.AwaitsClaims() {
+			return w.decided.Add(collectingDelay)
+		}
 	}
 	return w.decided.Add(batchDelay)
 }
@@ -75,21 +75,8 @@ func (e *Effects) publishVerdict(ctx context.Context, w *explainWrite) error {
 		}
 		w.evented = true
 	}
-	if waiting != nil && !w.conditioned && waits(w.Verdict.Code) {
-		summary := w.Verdict.Describe().Summary
-		// Autoscalers read the reason field of the PodScheduled condition, so Muster's more specific cause goes into a
-		// separate condition.
-		verdict := v1.PodCondition{
-			Type: v1alpha1.VerdictPodCondition, Status: v1.ConditionTrue, Reason: string(w.Verdict.Cause()), Message: summary,
-			LastTransitionTime: metav1.NewTime(w.decided),
-		}
-		if err := e.cfg.setScheduled(ctx, waiting, e.reason(w.Verdict.Code), summary, w.decided, verdict); err != nil {
-			return err
-		}
-		w.conditioned = true
-	}
-	if waiting != nil && !w.conditioned && w.Verdict.Code == gang.Reserved && slices.ContainsFunc(waiting.Spec.Volumes, isClaimed) {
-		if err := e.cfg.setCondition(ctx, waiting, awaitsVolumes(waiting, w.decided)); err != nil {
+	if waiting != nil && !w.conditioned {
+		if err := e.setVerdict(ctx, w, waiting); err != nil {
 			return err
 		}
 		w.conditioned = true
@@ -97,15 +84,22 @@ func (e *Effects) publishVerdict(ctx context.Context, w *explainWrite) error {
 	return e.capacity.unmark(ctx, w)
 }
 
-func isClaimed(v v1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
-
-// awaitsVolumes returns the verdict for a pod that stays unbound although its gang has nodes. kube-scheduler writes no condition while
-// volumes are provisioned, so the pod would show an old verdict or none. PodScheduled is left alone, because the bind can come at any time.
-func awaitsVolumes(p *v1.Pod, since time.Time) v1.PodCondition {
-	return v1.PodCondition{
-		Type: v1alpha1.VerdictPodCondition, Status: v1.ConditionTrue, Reason: string(cause.Waiting), LastTransitionTime: metav1.NewTime(since),
-		Message: "waiting for volumes: its nodes are reserved; if this lasts, see kubectl describe pvc -n " + p.Namespace,
+// setVerdict writes the conditions of the pod that represents a waiting gang.
+func (e *Effects) setVerdict(ctx context.Context, w *explainWrite, p *v1.Pod) error {
+	summary := w.Verdict.Describe().Summary
+	// Autoscalers read the reason field of the PodScheduled condition, so Muster's more specific cause goes into a
+	// separate condition.
+	verdict := v1.PodCondition{
+		Type: v1alpha1.VerdictPodCondition, Status: v1.ConditionTrue, Reason: string(w.Verdict.Cause()), Message: summary,
+		LastTransitionTime: metav1.NewTime(w.decided),
 	}
+	switch {
+	case waits(w.Verdict.Code):
+		return e.cfg.setScheduled(ctx, p, e.reason(w.Verdict.Code), summary, w.decided, verdict)
+	case w.Verdict.AwaitsClaims(): // PodScheduled is left alone, because the bind can come at any time.
+		return e.cfg.setCondition(ctx, p, verdict)
+	}
+	return nil
 }
 
 // representative returns the one waiting pod of a gang that receives the PodScheduled condition on behalf of all its
@@ -159,7 +153,7 @@ func (e *Effects) sendVerdict(ctx context.Context, w *explainWrite, waiting *v1.
 	case gang.Refused, gang.Barred, gang.BackedOff, gang.NeverInQueue, gang.TooBig, gang.Vetoed, gang.Short, gang.Leaving, gang.Kept:
 		kind = v1.EventTypeWarning
 	}
-	if w.Verdict.Unplaceable {
+	if w.Verdict.Cause().NeedsAction() {
 		kind = v1.EventTypeWarning
 	}
 	return e.cfg.sendEvent(ctx, objectEvent{

@@ -122,13 +122,30 @@ func TestLastingStatesArePublished(t *testing.T) {
 func TestAStartThatWaitsForVolumesIsPublishedWithoutPodScheduled(t *testing.T) {
 	b := newBench(t)
 	d := b.addPod("d")
-	b.cfg.Pod(d).Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{Ephemeral: &v1.EphemeralVolumeSource{}}}}
-	b.Do(explain(driver, app, gang.Reserved, d))
-	b.clock.Step(collectingDelay)
+	e := explain(driver, app, gang.Reserved, d)
+	e.Verdict.Veto.Pod = "d"
+	b.Do(e)
+	b.clock.Step(batchDelay)
 	b.flush(app)
 	b.writes("create events", "patch pods/status")
 	if c := b.scheduled("d"); c != nil {
 		t.Errorf("condition %+v", c)
+	}
+}
+
+func TestAVerdictThatNeedsActionIsAWarning(t *testing.T) {
+	for _, v := range []gang.Verdict{
+		{Code: gang.Behind, Unplaceable: true}, {Code: gang.Reserved, Veto: gang.Veto{Check: "VolumeBinding", Pod: "d"}},
+	} {
+		b := newBench(t)
+		e := explain(driver, app, v.Code, b.addPod("d"))
+		e.Verdict = v
+		b.Do(e)
+		b.clock.Step(time.Minute)
+		b.flush(app)
+		if got := b.events(); len(got) != 1 || !strings.HasPrefix(got[0], "Warning") {
+			t.Errorf("%s: events %q", v.Code, got)
+		}
 	}
 }
 

@@ -90,8 +90,8 @@ func (f *future) setWindows(all []window.Window) {
 		return
 	}
 	for _, n := range f.Nodes {
-		isActive, owners := f.calendar.Owners(n.Name)
-		f.book.SetWindow(n.Name, isActive, owners)
+		closure, isActive := f.calendar.Closure(n.Name)
+		f.book.SetWindow(n.Name, closure, isActive)
 	}
 	f.countClosedNodes()
 }
@@ -101,6 +101,7 @@ func (f *future) countClosedNodes() {
 	if len(f.Windows) > 0 && f.queues.HasGuarantees() {
 		tolerates := func([]gang.Taint) bool { return true }
 		f.queues.SetUnusable(f.book.Unusable(tolerates))
+		f.queues.SetInMaintenance(f.book.InMaintenance())
 		f.queues.SetReserved(f.book.Reserved(tolerates))
 	}
 }

@@ -23,6 +23,7 @@ func gangOf(r *core.Record) v1.Gang {
 		Phase: string(r.Phase), Created: r.Created, Minimum: r.Min, Bound: r.Bound, Verdict: verdictOf(&r.Verdict),
 	}
 	g.Verdict.Since, g.Ends, g.NonPreemptible, g.WaitsForLent = r.Since, r.Ends, r.NonPreemptible, r.WaitsForLent
+	g.EvictingWindow = r.EvictingWindow
 	if s := r.Start; s != nil {
 		g.Start = &v1.Start{At: s.At, Supposed: s.Estimate, Nodes: s.Nodes, Unknown: s.Unknown, Moved: s.Moved}
 	}

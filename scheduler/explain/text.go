@@ -78,7 +78,7 @@ func startText(s *core.Start) string {
 		text += fmt.Sprintf("; %d nodes are reserved for this gang", s.Nodes)
 	}
 	if s.Moved != "" {
-		text += "; later than previously estimated: " + s.Moved
+		text += "; its booking has moved later: " + s.Moved
 	}
 	return text
 }

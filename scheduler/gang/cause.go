@@ -20,8 +20,10 @@ func (v Verdict) Cause() cause.Code {
 	switch {
 	case v.Closed:
 		return cause.QueueClosed
-	case (v.Code == Vetoed || v.Code == TooBig || v.Unplaceable) && strings.HasPrefix(v.Veto.Check, "Volume"): // kube-scheduler's plugins
-		return cause.VolumeUnavailable
+	case (v.Code == Vetoed || v.Code == TooBig || v.Unplaceable || v.AwaitsClaims()) && strings.HasPrefix(v.Veto.Check, "Volume"):
+		return cause.VolumeUnavailable // The names of kube-scheduler's plugins for volumes have this prefix.
+	case v.AwaitsClaims():
+		return cause.Waiting
 	case v.Code == TooBig && (v.Temporary || v.LacksLent()):
 		return cause.InsufficientCapacity
 	case v.Unplaceable:
@@ -29,3 +31,6 @@ func (v Verdict) Cause() cause.Code {
 	}
 	return causes[v.Code]
 }
+
+// AwaitsClaims reports whether a gang has nodes, but waits for the volumes or resource claims of the pod in Veto.
+func (v Verdict) AwaitsClaims() bool { return v.Code == Reserved && v.Veto.Pod != "" }

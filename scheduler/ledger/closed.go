@@ -3,6 +3,7 @@ package ledger
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
@@ -17,8 +18,8 @@ type closedNodes struct {
 	nodes map[string]closedNode
 	// lost holds the nodes that no longer exist but still have pods, each with the quota of its pods outside any gang.
 	lost map[string]resource.Vector
-	// owners holds the queues that may use each node in an active window. Without any, the node counts as cordoned.
-	owners map[string][]string
+	// windows holds the nodes in active windows.
+	windows map[string]Closure
 	// stale holds the nodes that have changed since the sums of free capacity were last read.
 	stale map[string]bool
 }
@@ -26,7 +27,7 @@ type closedNodes struct {
 type closedPool struct {
 	// taints is nil for nodes that are cordoned or not ready.
 	taints          []gang.Taint
-	owners          []string
+	closure         Closure
 	isInMaintenance bool
 	nodes           int
 	free            resource.Vector
@@ -40,35 +41,65 @@ type closedNode struct {
 func newClosedNodes() closedNodes {
 	return closedNodes{
 		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]resource.Vector{}, stale: map[string]bool{},
-		owners: map[string][]string{},
+		windows: map[string]Closure{},
 	}
 }
 
-// SetWindow sets whether a node is in an active window, and the queues that may then use it.
-func (b *Book) SetWindow(node string, isActive bool, owners []string) {
-	if old, was := b.closed.owners[node]; was == isActive && slices.Equal(old, owners) {
+// Closure describes the active windows of a node.
+type Closure struct {
+	// Queues lists the queues that may use the node, with their descendants. Without any, the node is in maintenance, and counts as
+	// cordoned.
+	Queues []string
+	// Until is the end of the windows if gangs can book it, and otherwise zero.
+	Until time.Time
+}
+
+// EndsBy reports whether a booking for a time can count on the node.
+func (c *Closure) EndsBy(at time.Time) bool { return !c.Until.IsZero() && !c.Until.After(at) }
+
+func (c *Closure) equals(other *Closure) bool {
+	return c.Until.Equal(other.Until) && slices.Equal(c.Queues, other.Queues)
+}
+
+// SetWindow sets whether a node is in an active window.
+func (b *Book) SetWindow(node string, c Closure, isActive bool) {
+	if old, was := b.closed.windows[node]; was == isActive && old.equals(&c) {
 		return
 	}
-	if b.closed.owners[node], b.closed.stale[node] = owners, true; !isActive {
-		delete(b.closed.owners, node)
+	if b.closed.windows[node], b.closed.stale[node] = c, true; !isActive {
+		delete(b.closed.windows, node)
 	}
 }
 
-// Reserved is free capacity that only some queues and their descendants can use.
+// Reserved is the free capacity of the nodes with the same active windows.
 type Reserved struct {
-	Queues []string
-	Free   resource.Vector
+	Closure
+	Free resource.Vector
+}
+
+// Equal reports whether two values are the same.
+func (r Reserved) Equal(other Reserved) bool {
+	return r.Free.Equal(other.Free) && r.equals(&other.Closure)
 }
 
 // Reserved returns the free capacity of the nodes in active reservations, without the part that Unusable returns.
-func (b *Book) Reserved(isTolerated func([]gang.Taint) bool) (all []Reserved) {
-	if len(b.closed.owners) == 0 {
+func (b *Book) Reserved(isTolerated func([]gang.Taint) bool) []Reserved {
+	return b.inWindows(func(p *closedPool) bool { return len(p.closure.Queues) > 0 && p.isUsable(isTolerated) })
+}
+
+// InMaintenance returns the part of Unusable that is on the nodes of active maintenance windows.
+func (b *Book) InMaintenance() []Reserved {
+	return b.inWindows(func(p *closedPool) bool { return p.isInMaintenance })
+}
+
+func (b *Book) inWindows(selects func(*closedPool) bool) (all []Reserved) {
+	if len(b.closed.windows) == 0 {
 		return nil
 	}
 	b.refreshStale()
 	for _, key := range ordered.Keys(b.closed.pools) {
-		if p := b.closed.pools[key]; len(p.owners) > 0 && p.isUsable(isTolerated) {
-			all = append(all, Reserved{p.owners, p.free})
+		if p := b.closed.pools[key]; selects(p) {
+			all = append(all, Reserved{p.closure, p.free})
 		}
 	}
 	return all
@@ -87,17 +118,6 @@ func (b *Book) Unusable(isTolerated func([]gang.Taint) bool) resource.Vector {
 	var sum resource.Vector
 	for _, p := range b.closed.pools {
 		if !p.isUsable(isTolerated) {
-			sum = sum.Add(p.free)
-		}
-	}
-	return sum
-}
-
-// InMaintenance returns the part of Unusable that is on the nodes of active maintenance windows.
-func (b *Book) InMaintenance() (sum resource.Vector) {
-	b.refreshStale()
-	for _, p := range b.closed.pools {
-		if p.isInMaintenance {
 			sum = sum.Add(p.free)
 		}
 	}
@@ -158,23 +178,24 @@ func (b *Book) refreshClosed(name string) {
 			c.lost[name] = foreign
 		}
 	}
-	owners, isInWindow := c.owners[name]
+	closure, isInWindow := c.windows[name]
 	if !exists || cluster.Takes(row.Node, &gang.Shape{}) && !isInWindow {
 		return
 	}
 	var taints []gang.Taint
-	isInMaintenance := isInWindow && len(owners) == 0
+	isInMaintenance := isInWindow && len(closure.Queues) == 0
 	if row.Node.Ready && !row.Node.Unschedulable && !isInMaintenance {
 		taints = append([]gang.Taint{}, row.Node.Taints...)
 		taints = slices.DeleteFunc(taints, func(t gang.Taint) bool { return t.Effect == gang.PreferNoSchedule })
 	}
-	if len(owners) > 0 { // The queues are charged for the slots.
+	if len(closure.Queues) > 0 { // The queues are charged for the slots.
 		row = b.minusSlots(name, row)
 	}
-	now := closedNode{fmt.Sprint(taints == nil, taints, owners, isInMaintenance), row.Node.Quota(row.Free.Positive())}
+	key := fmt.Sprint(taints == nil, taints, closure.Queues, closure.Until.Unix(), isInMaintenance)
+	now := closedNode{key, row.Node.Quota(row.Free.Positive())}
 	p := c.pools[now.pool]
 	if p == nil {
-		p = &closedPool{taints: taints, owners: owners, isInMaintenance: isInMaintenance}
+		p = &closedPool{taints: taints, closure: closure, isInMaintenance: isInMaintenance}
 		c.pools[now.pool] = p
 	}
 	p.nodes, p.free, c.nodes[name] = p.nodes+1, p.free.Add(now.free), now

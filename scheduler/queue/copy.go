@@ -13,7 +13,6 @@ import (
 func (t *Tree) Copy() *Tree {
 	t.update()
 	c := NewTree()
-	c.inMaintenance = t.inMaintenance
 	c.nominal, c.unusable, c.total, c.policy, c.spent, c.now = t.nominal, t.unusable, t.total, t.policy, t.spent, t.now
 	for _, n := range t.list {
 		own := c.node(n.Name)

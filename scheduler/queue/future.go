@@ -3,6 +3,7 @@ package queue
 import (
 	"iter"
 	"strings"
+	"time"
 
 	"muster.sh/muster/scheduler/gang"
 )
@@ -11,10 +12,12 @@ import (
 type Future struct {
 	tree    *Tree
 	started map[gang.ID]account
+	// WindowsEnded, unless it is zero, opens the nodes whose windows end by this time.
+	WindowsEnded time.Time
 }
 
 // Future returns a Future that equals the current state.
-func (t *Tree) Future() *Future { return &Future{t, map[gang.ID]account{}} }
+func (t *Tree) Future() *Future { return &Future{tree: t, started: map[gang.ID]account{}} }
 
 // Start charges a queue for a waiting gang.
 func (f *Future) Start(id gang.ID, queue string, d Demand) { f.started[id] = account{queue, d} }
@@ -26,6 +29,9 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 	n := t.nodes[queue]
 	if n == nil {
 		return true // The queue is not declared and has no gangs, so it has no limits.
+	}
+	if !f.WindowsEnded.IsZero() {
+		defer t.supposeWindowsEnded(f.WindowsEnded)()
 	}
 	defer f.suppose(ended)()
 	return t.refusal(n, more) == nil

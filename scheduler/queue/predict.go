@@ -24,7 +24,7 @@ func (t *Turn) Predict(queue string, more Demand) *Refusal {
 		return nil
 	}
 	r := t.tree.refusal(n, more)
-	if r != nil && r.Never {
+	if r != nil && (r.Never || r.AwaitsWindow) {
 		return r
 	}
 	if behind := t.behind(n, more); behind != nil {

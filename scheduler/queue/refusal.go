@@ -27,7 +27,8 @@ type Refusal struct {
 	Behind bool
 	// Never is true if the request exceeds the most that the queue can ever get with the current queue specs.
 	Never bool
-	// AwaitsWindow is true if Never holds only until the maintenance windows end.
+	// AwaitsWindow is true if no end of other gangs helps, but the end of the maintenance windows does. Never is then true until the
+	// gang can book that end.
 	AwaitsWindow bool
 	// LentDenied is true if the queue does not allow lent capacity.
 	LentDenied bool
@@ -63,7 +64,7 @@ func (t *Tree) refusal(n *node, more Demand) *Refusal {
 	}
 	if never := n.refuses(more, t.total, (*node).whenIdle); never != nil {
 		never.Never = true
-		never.AwaitsWindow = !t.inMaintenance.IsZero() && n.refuses(more, t.total.Add(t.inMaintenance), (*node).whenIdle) == nil
+		t.reviewMaintenance(never, n, more)
 		return never
 	}
 	r := t.refusesNow(n, more)

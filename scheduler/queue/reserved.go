@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/ledger"
@@ -12,8 +13,7 @@ import (
 
 // SetReserved sets the free capacity of the nodes in active reservations.
 func (t *Tree) SetReserved(all []ledger.Reserved) {
-	isSame := func(a, b ledger.Reserved) bool { return a.Free.Equal(b.Free) && slices.Equal(a.Queues, b.Queues) }
-	changes := t.HasGuarantees() && !slices.EqualFunc(t.reserved, all, isSame)
+	changes := t.HasGuarantees() && !slices.EqualFunc(t.reserved, all, ledger.Reserved.Equal)
 	if t.reserved = all; changes {
 		t.resize()
 	}
@@ -45,4 +45,49 @@ func (t *Tree) totalFor(n *node) resource.Vector {
 	}
 	supposed := t.nominal.Sub(t.unusable).Short(t.total) // SupposeUnusable can include the reserved nodes.
 	return t.total.Sub(t.ClosedTo(n.Name).Short(supposed))
+}
+
+// SetInMaintenance sets the part of the unusable capacity that returns when the maintenance windows end.
+func (t *Tree) SetInMaintenance(all []ledger.Reserved) {
+	if !slices.EqualFunc(t.inMaintenance, all, ledger.Reserved.Equal) {
+		t.inMaintenance = all
+		t.resize()
+	}
+}
+
+// totalWith returns the total capacity after some maintenance windows have ended.
+func (t *Tree) totalWith(hasEnded func(*ledger.Closure) bool) resource.Vector {
+	total := t.total
+	for i := range t.inMaintenance {
+		if r := &t.inMaintenance[i]; hasEnded(&r.Closure) {
+			total = total.Add(r.Free)
+		}
+	}
+	return total
+}
+
+// reviewMaintenance corrects a permanent refusal that holds only until maintenance windows end.
+func (t *Tree) reviewMaintenance(r *Refusal, n *node, more Demand) {
+	fitsAfter := func(hasEnded func(*ledger.Closure) bool) bool {
+		return n.refuses(more, t.totalWith(hasEnded), (*node).whenIdle) == nil
+	}
+	r.AwaitsWindow = len(t.inMaintenance) > 0 && fitsAfter(func(*ledger.Closure) bool { return true })
+	if r.AwaitsWindow && t.policy.Backfills && r.OfCluster() {
+		r.Never = !fitsAfter(func(c *ledger.Closure) bool { return !c.Until.IsZero() })
+	}
+}
+
+// supposeWindowsEnded opens the nodes whose windows end by a time, until restore is called.
+func (t *Tree) supposeWindowsEnded(by time.Time) (restore func()) {
+	total, unusable, reserved := t.total, t.unusable, t.reserved
+	t.total = t.totalWith(func(c *ledger.Closure) bool { return c.EndsBy(by) })
+	t.unusable = unusable.Sub(t.total.Sub(total))
+	t.reserved = slices.DeleteFunc(slices.Clone(reserved), func(r ledger.Reserved) bool { return r.EndsBy(by) })
+	return func() { t.total, t.unusable, t.reserved = total, unusable, reserved }
+}
+
+// GainsAtWindowEnd reports whether a window whose end can be booked withholds the capacity that a refusal names.
+func (t *Tree) GainsAtWindowEnd(r *Refusal) bool {
+	returns := func(closed ledger.Reserved) bool { return !closed.Until.IsZero() && closed.Free.Get(r.Resource) > 0 }
+	return r != nil && r.OfCluster() && !r.Never && (slices.ContainsFunc(t.inMaintenance, returns) || slices.ContainsFunc(t.reserved, returns))
 }

@@ -22,7 +22,7 @@ type Tree struct {
 	// the rest.
 	nominal, unusable, total resource.Vector
 	// inMaintenance is the part of unusable that returns when the maintenance windows end.
-	inMaintenance resource.Vector
+	inMaintenance []ledger.Reserved
 	// reserved is the part of total that is free for some queues only.
 	reserved []ledger.Reserved
 	// lost holds the usage of each queue on deleted nodes, and allLost is the sum.
@@ -184,14 +184,6 @@ func (t *Tree) SetTotal(total resource.Vector) {
 func (t *Tree) SetUnusable(unusable resource.Vector) {
 	if !t.unusable.Equal(unusable) {
 		t.unusable = unusable
-		t.resize()
-	}
-}
-
-// SetInMaintenance sets the part of the unusable capacity that returns when the maintenance windows end.
-func (t *Tree) SetInMaintenance(amount resource.Vector) {
-	if !t.inMaintenance.Equal(amount) {
-		t.inMaintenance = amount
 		t.resize()
 	}
 }

@@ -136,7 +136,7 @@ func (t *Turn) RequestQuota(e Entry, more Demand) *Refusal {
 	switch {
 	case r == nil:
 		r = t.behind(n, more)
-	case !r.Never && !r.OfPart():
+	case !r.Never && !r.AwaitsWindow && !r.OfPart():
 		if behind := t.behind(n, Demand{All: more.All}); behind != nil {
 			r = behind
 		}

@@ -16,8 +16,10 @@ import (
 	"muster.sh/muster/internal/kube/deviceclaims"
 	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -224,20 +226,36 @@ func (c *collector) setNode(n *v1.Node) {
 	}
 }
 
-// emitNode emits a node, combined with data from other objects.
-func (c *collector) emitNode(n *v1.Node) {
-	e := core.NodeSet{Node: node(n)}
-	if e.Node.Allocatable.Get(resource.GPU) == 0 {
-		e.Node.GPUMemory = c.devices.GPUMemory(n.Name)
-		e.Node.Unhealthy = e.Node.Unhealthy.Add(c.devices.UnhealthyGPUs(n.Name))
+func (c *collector) emitNode(n *v1.Node) { c.emit(core.NodeSet{Node: c.combinedNode(n)}) }
+
+func (c *collector) emitNodes() { c.emitTogether(ordered.Keys(c.nodes)) }
+
+// emitTogether emits the named nodes in one event.
+func (c *collector) emitTogether(names []string) {
+	if !c.emitting || len(names) == 0 {
+		return
 	}
-	e.Node.Allocatable = c.devices.addTo(n.Name, e.Node.Allocatable).Add(c.lentBy(n.Name))
-	if z := c.zonesOf(n.Name); z != nil {
-		e.Node.NUMA = z.topology
+	var e core.NodesSet
+	for _, name := range names {
+		e.Nodes = append(e.Nodes, c.combinedNode(c.nodes[name]))
 	}
-	e.Node.Tiers = c.at[n.Name]
-	c.addFlavor(&e.Node)
 	c.emit(e)
+}
+
+// combinedNode returns a node, combined with data from other objects.
+func (c *collector) combinedNode(obj *v1.Node) cluster.Node {
+	n := node(obj)
+	if n.Allocatable.Get(resource.GPU) == 0 {
+		n.GPUMemory = c.devices.GPUMemory(obj.Name)
+		n.Unhealthy = n.Unhealthy.Add(c.devices.UnhealthyGPUs(obj.Name))
+	}
+	n.Allocatable = c.devices.addTo(obj.Name, n.Allocatable).Add(c.lentBy(obj.Name))
+	if z := c.zonesOf(obj.Name); z != nil {
+		n.NUMA = z.topology
+	}
+	n.Tiers = c.at[obj.Name]
+	c.addFlavor(&n)
+	return n
 }
 
 func (c *collector) removeNode(name string) {

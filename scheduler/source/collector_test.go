@@ -82,6 +82,12 @@ func describe(e core.Event) string {
 	switch e := e.(type) {
 	case core.NodeSet:
 		return "node " + e.Node.Name
+	case core.NodesSet:
+		var names []string
+		for _, n := range e.Nodes {
+			names = append(names, n.Name)
+		}
+		return "nodes " + strings.Join(names, ", ")
 	case core.NodeGone:
 		return "node " + e.Name + " gone"
 	case core.PodSet:

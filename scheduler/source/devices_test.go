@@ -102,8 +102,8 @@ func TestANodeHasTheDevicesThatItOffersByDRA(t *testing.T) {
 func (s *scenario) lastNode() (last cluster.Node) {
 	events, _ := s.take()
 	for _, e := range events {
-		if n, is := e.(core.NodeSet); is {
-			last = n.Node
+		for _, n := range nodesOf(e) {
+			last = n
 		}
 	}
 	return last
@@ -136,4 +136,14 @@ func TestDRARequestNeedsFullCycle(t *testing.T) {
 			t.Error("the pod was not emitted")
 		})
 	}
+}
+
+func nodesOf(e core.Event) []cluster.Node {
+	switch e := e.(type) {
+	case core.NodeSet:
+		return []cluster.Node{e.Node}
+	case core.NodesSet:
+		return e.Nodes
+	}
+	return nil
 }

@@ -13,7 +13,6 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -36,15 +35,6 @@ var flavorAPI = customAPI{
 		clear(c.flavors)
 		c.emitNodes()
 	},
-}
-
-func (c *collector) emitNodes() {
-	if !c.emitting {
-		return
-	}
-	for _, name := range ordered.Keys(c.nodes) {
-		c.emitNode(c.nodes[name])
-	}
 }
 
 // addFlavor sets the fields of a node that determine its pool.

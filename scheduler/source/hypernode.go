@@ -98,12 +98,13 @@ func (c *collector) mapNetwork() {
 	changed := !reflect.DeepEqual(tiers, c.tiers)
 	c.tiers, c.parents = tiers, parentsOf(c.hyperNodes)
 	leaves := c.leaves()
+	var moved []string
 	for _, name := range ordered.Keys(c.nodes) {
 		if at := c.tiersAt(leaves[name]); !maps.Equal(at, c.at[name]) {
-			c.at[name] = at
-			c.emitNode(c.nodes[name])
+			c.at[name], moved = at, append(moved, name)
 		}
 	}
+	c.emitTogether(moved)
 	if changed {
 		for _, id := range ordered.Keys(c.groups) {
 			c.declareGroup(id, c.groups[id])

@@ -47,8 +47,8 @@ func fourNodes(t *testing.T) *collector {
 func emittedNodes(c *collector, known map[string]core.NodeSet) map[string]core.NodeSet {
 	events, _ := c.take()
 	for _, e := range events {
-		if n, is := e.(core.NodeSet); is {
-			known[n.Node.Name] = n
+		for _, n := range nodesOf(e) {
+			known[n.Name] = core.NodeSet{Node: n}
 		}
 	}
 	return known
@@ -94,7 +94,7 @@ func TestInvalidHyperNodeIsReportedAndSkipped(t *testing.T) {
 	if len(tasks) != 1 || tasks[0].(complaint).object != "leaf0" {
 		t.Errorf("tasks: %+v", tasks)
 	}
-	if n, is := events[0].(core.NodeSet); !is || n.Node.Tiers != nil {
+	if nodes := nodesOf(events[0]); len(nodes) == 0 || nodes[0].Tiers != nil {
 		t.Errorf("events: %+v", events)
 	}
 }

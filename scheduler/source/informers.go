@@ -35,8 +35,12 @@ func (s *Source) sharedInformers() []watched {
 		)},
 		{informer: s.cfg.Informers.Batch().V1().Jobs().Informer(), handler: s.jobHandler()},
 		{informer: s.cfg.Informers.Core().V1().PersistentVolumes().Informer(), handler: handle(
-			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, boundVolumeOf(v)) }) },
-			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, nil) }) },
+			func(v *v1.PersistentVolume) {
+				s.step(func(c *collector) { c.setVolume(v.Name, boundVolumeOf(v)); c.setUnboundVolume(v, true) })
+			},
+			func(v *v1.PersistentVolume) {
+				s.step(func(c *collector) { c.setVolume(v.Name, nil); c.setUnboundVolume(v, false) })
+			},
 		)},
 		{informer: s.cfg.Informers.Core().V1().PersistentVolumeClaims().Informer(), handler: handle(
 			func(v *v1.PersistentVolumeClaim) {

@@ -12,19 +12,28 @@ import (
 )
 
 // kube-scheduler's plugin VolumeBinding checks the claims of a pod only in its turn. This file applies the plugin's rules that need no
-// node, so that a gang learns of a mistake before it has waited behind a backlog.
+// node, so that a gang learns of a mistake before it has waited behind a backlog. A probe would cover all rules, but each probe copies
+// kube-scheduler's whole cache.
 
 // volumeClaim is the state of a PersistentVolumeClaim. It is zero if the claim does not exist.
 type volumeClaim struct {
 	exists, isBound, isDeleted, isLost bool
 	// class is the storage class that decides when the claim is bound. It is empty if the claim names its volume.
 	class string
+	// unbound is the object of a claim that needs a volume from its class.
+	unbound *v1.PersistentVolumeClaim
+}
+
+// storageClass describes how the claims of a class get their volumes.
+type storageClass struct {
+	// delaysBinding is true if a claim is bound when its pod is placed, and isStatic if no provisioner creates volumes.
+	delaysBinding, isStatic bool
 }
 
 func volumeClaimOf(c *v1.PersistentVolumeClaim) volumeClaim {
 	state := volumeClaim{exists: true, isDeleted: c.DeletionTimestamp != nil, isLost: c.Status.Phase == v1.ClaimLost}
 	if c.Spec.VolumeName == "" {
-		state.class = volume.GetPersistentVolumeClaimClass(c)
+		state.class, state.unbound = volume.GetPersistentVolumeClaimClass(c), c
 	} else {
 		state.isBound = metav1.HasAnnotation(c.ObjectMeta, volume.AnnBindCompleted)
 	}
@@ -45,10 +54,34 @@ func (c *collector) setVolumeClaim(namespace, name string, state volumeClaim) {
 
 // setStorageClass records a storage class, or its removal.
 func (c *collector) setStorageClass(class *storagev1.StorageClass, exists bool) {
-	if delete(c.volumes.delaysBinding, class.Name); exists {
-		c.volumes.delaysBinding[class.Name] = ptr.Deref(class.VolumeBindingMode, "") == storagev1.VolumeBindingWaitForFirstConsumer
+	if delete(c.volumes.classes, class.Name); exists {
+		c.volumes.classes[class.Name] = storageClass{
+			delaysBinding: ptr.Deref(class.VolumeBindingMode, "") == storagev1.VolumeBindingWaitForFirstConsumer,
+			isStatic:      class.Provisioner == "" || class.Provisioner == volume.NotSupportedProvisioner,
+		}
 	}
 	c.emitAgain(c.hasOtherClaimProblem)
+}
+
+// setUnboundVolume records a volume that a claim might still get, or its removal.
+func (c *collector) setUnboundVolume(pv *v1.PersistentVolume, exists bool) {
+	old := c.volumes.unbound[pv.Name]
+	if delete(c.volumes.unbound, pv.Name); exists && pv.Status.Phase != v1.VolumeBound {
+		c.volumes.unbound[pv.Name] = pv
+	}
+	if old != c.volumes.unbound[pv.Name] && c.volumes.classes[volume.GetPersistentVolumeClass(pv)].isStatic {
+		c.emitAgain(c.hasOtherClaimProblem)
+	}
+}
+
+// hasMatch reports whether an existing volume suits an unbound claim, on any node.
+func (all volumes) hasMatch(claim *v1.PersistentVolumeClaim) bool {
+	for _, pv := range all.unbound {
+		if match, err := volume.FindMatchingVolume(claim, []*v1.PersistentVolume{pv}, nil, nil, false, true); match != nil || err != nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *collector) hasOtherClaimProblem(p *pod) bool {
@@ -73,8 +106,10 @@ func (all volumes) claimProblem(p *pod) string {
 			return fmt.Sprintf("persistentvolumeclaim %q bound to non-existent persistentvolume", source.ClaimName)
 		case claim.isDeleted:
 			return fmt.Sprintf("persistentvolumeclaim %q is being deleted", source.ClaimName)
-		case !claim.isBound && !all.delaysBinding[claim.class]:
+		case !claim.isBound && !all.classes[claim.class].delaysBinding:
 			return "pod has unbound immediate PersistentVolumeClaims"
+		case all.classes[claim.class].isStatic && !all.hasMatch(claim.unbound):
+			return fmt.Sprintf("no available persistent volume matches persistentvolumeclaim %q", source.ClaimName)
 		}
 	}
 	return ""

@@ -22,15 +22,16 @@ type boundVolume struct {
 type volumes struct {
 	byName  map[string]*boundVolume
 	byClaim map[types.NamespacedName]*boundVolume
-	// claims holds the claims that exist, and delaysBinding the storage classes that bind a claim when its pod is placed.
-	claims        map[types.NamespacedName]volumeClaim
-	delaysBinding map[string]bool
+	// claims, classes and unbound hold the claims, the storage classes, and the volumes that are not bound.
+	claims  map[types.NamespacedName]volumeClaim
+	classes map[string]storageClass
+	unbound map[string]*v1.PersistentVolume
 }
 
 func newVolumes() volumes {
 	return volumes{
 		byName: map[string]*boundVolume{}, byClaim: map[types.NamespacedName]*boundVolume{},
-		claims: map[types.NamespacedName]volumeClaim{}, delaysBinding: map[string]bool{},
+		claims: map[types.NamespacedName]volumeClaim{}, classes: map[string]storageClass{}, unbound: map[string]*v1.PersistentVolume{},
 	}
 }
 

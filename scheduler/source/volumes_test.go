@@ -51,7 +51,8 @@ func TestAMemberNamesTheProblemOfItsClaim(t *testing.T) {
 	v.setPod(p)
 	claim := &v1.PersistentVolumeClaim{Spec: v1.PersistentVolumeClaimSpec{StorageClassName: new("local")}}
 	class := &storagev1.StorageClass{VolumeBindingMode: new(storagev1.VolumeBindingWaitForFirstConsumer)}
-	class.Name = "local"
+	class.Name, class.Provisioner = "local", "example.com/disks"
+	pv := &v1.PersistentVolume{Spec: v1.PersistentVolumeSpec{StorageClassName: "other"}, Status: v1.PersistentVolumeStatus{Phase: v1.VolumeAvailable}}
 	store := func() { v.setVolumeClaim("team", "data", volumeClaimOf(claim)) }
 	for i, step := range []struct {
 		change func()
@@ -60,6 +61,10 @@ func TestAMemberNamesTheProblemOfItsClaim(t *testing.T) {
 		{func() {}, `"data" not found`},
 		{store, "unbound immediate"},
 		{func() { v.setStorageClass(class, true) }, ""},
+		{func() { v.setUnboundVolume(pv, true) }, ""},
+		{func() { class.Provisioner = "kubernetes.io/no-provisioner"; v.setStorageClass(class, true) }, "no available persistent volume"},
+		{func() { pv = pv.DeepCopy(); pv.Spec.StorageClassName = "local"; v.setUnboundVolume(pv, true) }, ""},
+		{func() { v.setUnboundVolume(pv, false) }, "no available persistent volume"},
 		{func() { claim.Spec.VolumeName = "pv"; store() }, "unbound immediate"},
 		{func() { claim.Annotations = map[string]string{"pv.kubernetes.io/bind-completed": "yes"}; store() }, ""},
 		{func() { claim.DeletionTimestamp = &claim.CreationTimestamp; store() }, "being deleted"},

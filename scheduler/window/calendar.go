@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/ledger"
 )
 
 // Calendar holds the windows, indexed by node. The zero value has no windows.
@@ -56,19 +57,25 @@ func (c *Calendar) ActiveOn(node string) string {
 	return ""
 }
 
-// Owners reports whether a window is active on a node, and returns the queues of those windows. It returns no queues during
-// maintenance.
-func (c *Calendar) Owners(node string) (isActive bool, queues []string) {
+// Closure describes the active windows of a node, and reports whether it has any.
+func (c *Calendar) Closure(node string) (all ledger.Closure, isActive bool) {
+	isInMaintenance, endsSoon := false, true
 	for _, w := range c.onNode[node] {
 		if w.State != Active {
 			continue
 		}
-		if len(w.Queues) == 0 {
-			return true, nil
+		isActive, isInMaintenance, endsSoon = true, isInMaintenance || len(w.Queues) == 0, endsSoon && w.EndsSoon
+		if all.Queues = append(all.Queues, w.Queues...); w.End.After(all.Until) {
+			all.Until = w.End
 		}
-		queues = append(queues, w.Queues...)
 	}
-	return len(queues) > 0, queues
+	if isInMaintenance {
+		all.Queues = nil
+	}
+	if !endsSoon {
+		all.Until = time.Time{}
+	}
+	return all, isActive
 }
 
 // Nodes returns a test for the nodes that have a matching window, or nil if no window matches.

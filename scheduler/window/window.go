@@ -131,7 +131,9 @@ type Stay struct {
 	Since time.Time
 	// Notice is the gang's notice period. It is zero for a gang that is not evicted.
 	Notice time.Duration
-	// Spans is true if a waiting gang needs both open and closed nodes.
+	// GainsQuota is true if unused guarantees leave a waiting gang too little of the open nodes.
+	GainsQuota bool
+	// Spans is true if a waiting gang needs open nodes, and also closed nodes or the quota that they add.
 	Spans bool
 }
 

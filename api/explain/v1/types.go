@@ -64,6 +64,9 @@ type Gang struct {
 	PrePull *PrePull `json:"prePull,omitempty"`
 	// Ends is the time by which a started gang is expected to finish, if known.
 	Ends time.Time `json:"ends,omitzero"`
+	// EvictingWindow names the first maintenance window or reservation that will evict pods of a running gang, with its times.
+	// It is set only in responses for a single gang.
+	EvictingWindow string `json:"evictingWindow,omitempty"`
 	// Forecast is the predicted end of a started gang that does not declare its runtime.
 	Forecast *Forecast `json:"forecast,omitempty"`
 	// Slots lists the capacity that the gang holds for each member. It is omitted in lists of gangs.
