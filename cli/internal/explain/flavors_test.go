@@ -35,3 +35,10 @@ func TestTheOnlyFlavorHasNoTimeOfItsOwnBesideALikelyStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAGangThatNeedsActionHasNoFlavorThatCanStart(t *testing.T) {
+	g := &explainv1.Gang{Verdict: explainv1.Verdict{NeedsAction: true}, Flavors: []explainv1.FlavorStart{{Flavor: "a100"}}}
+	if text := strings.Join(output.Terminal{}.Lines(gangDetails(g)), "\n"); strings.Contains(text, "can start") {
+		t.Errorf("got %q", text)
+	}
+}

@@ -157,3 +157,13 @@ func TestALikelyStartIsShownWithItsRange(t *testing.T) {
 		}
 	}
 }
+
+func TestJobsThatEndAfterTheLikelyStartAreOnlyAnAlternative(t *testing.T) {
+	latest := time.Now()
+	for after, want := range map[time.Duration]string{-time.Hour: "the pods of these jobs", time.Hour: "other capacity, or else"} {
+		s := &explainv1.Start{Likely: &explainv1.Likely{Latest: latest}, Steps: []explainv1.Step{{At: latest.Add(after), Others: 1}}}
+		if got := endingsText(s); !strings.HasPrefix(got, want) {
+			t.Errorf("after %s: got %q", after, got)
+		}
+	}
+}

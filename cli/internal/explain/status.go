@@ -48,15 +48,29 @@ After "muster login", the command prints the last status of a deleted job, and e
 			if s.Report = j.Report(time.Now()); format != "" {
 				return output.PrintAs(cmd.OutOrStdout(), format, s)
 			}
-			var hints output.Details
-			if !j.Ended && slices.ContainsFunc(s.Pods, func(p jobview.PodStatus) bool { return p.Node == "" && p.Cause != "" }) {
-				hints.Add("Start", "for an estimate, run: muster explain "+j.Name()+" -n "+j.Object.GetNamespace())
-			}
-			return showStatus(cmd.Context(), conn, cmd.OutOrStdout(), j, pods, &s, &hints)
+			return showStatus(cmd.Context(), conn, cmd.OutOrStdout(), j, pods, &s, schedulingHints(cmd.Context(), c, j, &s))
 		},
 	}
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml")
 	return cmd
+}
+
+// schedulingHints returns the details on the future of a workload. It omits what the scheduler does not report in time.
+func schedulingHints(ctx context.Context, c *apiclient.Caller, j *workload.Job, s *jobview.Status) *output.Details {
+	const schedulerTimeout = 2 * time.Second
+	hints, namespace := &output.Details{}, j.Object.GetNamespace()
+	switch {
+	case j.Ended:
+	case slices.ContainsFunc(s.Pods, func(p jobview.PodStatus) bool { return p.Node == "" && p.Cause != "" }):
+		hints.Add("Start", "for details and any estimate, run: muster explain "+j.Name()+" -n "+namespace)
+	default:
+		ctx, cancel := context.WithTimeout(ctx, schedulerTimeout)
+		defer cancel()
+		if g, err := (&apiclient.Scheduler{Caller: c}).GangOf(ctx, namespace, j.Name()); err == nil && g.EvictingWindow != "" {
+			hints.Add("Window", "unless it ends before, its pods are evicted for "+g.EvictingWindow)
+		}
+	}
+	return hints
 }
 
 // showStatus prints the status, pods and events of a workload. The workload's details are printed after the details

@@ -122,3 +122,10 @@ func TestOnlyMissingPermissionsHideWorkloads(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEvictionThatIsDueHasNoTime(t *testing.T) {
+	o := outcome{Occupant: explainv1.Occupant{Fate: explainv1.FateEvicted, EvictedAt: time.Unix(0, 0)}}
+	if got := o.String(); got != "is evicted at once, and waits again" {
+		t.Errorf("got %q", got)
+	}
+}

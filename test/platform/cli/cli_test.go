@@ -110,7 +110,7 @@ func (s *fixture) keepsJobs() {
 
 	s.requireOutput("spark/big submitted", "submit", "spark", "--image", "spark:4.0.4", "--num-executors", "40", "--name", "big", "--class", "A", "local:///app.jar")
 	s.waits("big-driver")
-	s.requireOutput("for an estimate, run: muster explain spark/big", "status", "big")
+	s.requireOutput("any estimate, run: muster explain spark/big", "status", "big")
 	s.requireOutput("driver     1  Pending", "status", "big")
 	s.requireOutput("TooBig", "explain", "spark/big")
 	s.requireOutput("default", "queues")

@@ -26,7 +26,7 @@ function spanOfWindow({ name, start, end, nodes, queues, conflicts, staying }: N
 }
 
 function spanOfBooking({ namespace = '', name, queue, start, end, nodes, promised }: Booking): Span {
-  const what = `${promised ? 'promised' : 'expected'} start in queue ${queue}`
+  const what = `${promised ? 'promised' : 'booked'} start in queue ${queue}`
   return { name: name ? `${namespace}/${name}` : 'another team’s job', kind: 'booking', what, start: new Date(start), end: dateOf(end), nodes }
 }
 
