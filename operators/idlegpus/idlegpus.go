@@ -140,7 +140,7 @@ func (r *releaser) withdrawAll(ctx context.Context) (err error) {
 		o := jobview.Named(c.kind).Object()
 		failure := r.client.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: c.name}, o)
 		if failure == nil {
-			failure = r.record(ctx, o, nil, map[string]any{})
+			failure = r.withdraw(ctx, c, o)
 		}
 		if failure = client.IgnoreNotFound(failure); failure == nil {
 			delete(r.warned, c)
@@ -148,6 +148,18 @@ func (r *releaser) withdrawAll(ctx context.Context) (err error) {
 		err = errors.Join(err, c.wrap(failure))
 	}
 	return err
+}
+
+// withdraw removes the warning of a workload, if it has one.
+func (r *releaser) withdraw(ctx context.Context, c candidate, o *unstructured.Unstructured) error {
+	if err := r.record(ctx, o, nil, map[string]any{}); err != nil {
+		return err
+	}
+	if !r.warned[c].Deadline.IsZero() {
+		r.events.Eventf(o, nil, corev1.EventTypeNormal, "IdleWarningWithdrawn", "Reconcile", "the deadline for its idle GPUs no longer applies")
+	}
+	delete(r.warned, c)
+	return nil
 }
 
 // examine returns a workload as a holder. If it is none, examine withdraws its warning and returns nil.
@@ -170,8 +182,7 @@ func (r *releaser) examine(ctx context.Context, c candidate, now time.Time) (*ho
 		return nil, err
 	}
 	if h.held == nil {
-		delete(r.warned, c)
-		return nil, r.record(ctx, o, nil, map[string]any{})
+		return nil, r.withdraw(ctx, c, o)
 	}
 	return h, nil
 }

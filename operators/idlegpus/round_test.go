@@ -114,8 +114,11 @@ func TestWorkloadsThatAreNeededTogetherGetTheirDeadlinesTogether(t *testing.T) {
 func TestAnOutageOfTheStoreRestartsTheWarning(t *testing.T) {
 	s := newIdleSite(t, map[string]int{"a": 2}, 2)
 	got := s.rounds(1)
-	s.isStoreDown = true
-	got += s.rounds(2)
+	recorder := events.NewFakeRecorder(10)
+	s.isStoreDown, s.releaser.events = true, recorder
+	if got += s.rounds(2); len(recorder.Events) != 1 || !strings.Contains(<-recorder.Events, "IdleWarningWithdrawn") {
+		t.Error("want one event for the withdrawal")
+	}
 	job := jobview.Named("job").Object()
 	if err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "a", Name: "a"}, job); err != nil || !jobview.IdleGPUsOf(job).At.IsZero() {
 		t.Errorf("during the outage, the warning is %+v (%v)", jobview.IdleGPUsOf(job), err)

@@ -329,7 +329,7 @@ func TestALimitNamesTheWorkloadsWithoutAUser(t *testing.T) {
 	c.nodes(1, 32, 8)
 	c.queues(queue.Spec{Name: "team", MaxPerUser: gpusOf(4)})
 	c.submit(onePod("first", "team", 3, 0))
-	c.wantMessage(c.submit(onePod("second", "team", 3, 0)), "without a recorded user have 3 GPUs")
+	c.wantMessage(c.submit(onePod("second", "team", 3, 0)), "and unrecorded users have 3 GPUs")
 }
 
 func TestAUsersLaterJobsInAnyQueueUnderTheLimitLeaveRoomForTheFirst(t *testing.T) {

@@ -25,6 +25,7 @@ func TestHistories(t *testing.T) {
 		}
 		h.SetHours(map[string]float64{"a": 100}) // For restarts and replays. The guarantees' properties have real policies and windows.
 		h.SetWindows()
+		h.SendNodes()
 		h.DeliverAll()
 		h.Step(core.Synced{})
 		for h.steps < minSteps {

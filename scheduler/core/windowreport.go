@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"muster.sh/muster/scheduler/cluster"
@@ -274,22 +275,23 @@ func conflictsOf(m *Machine, r *WindowRecord) (conflicts []string) {
 		}
 	}
 	exists := slices.ContainsFunc(m.windows.Current, func(w *window.Window) bool { return w.Name == r.Name })
-	if exists { // Its bookings have moved already.
+	if exists { // Its bookings have moved already. Besides, all users can read its conflicts.
 		return conflicts
 	}
-	if n := countBookingsIn(m, r); n > 0 {
-		conflicts = append(conflicts, gang.Plural(n, "waiting job loses its", "waiting jobs lose their")+" booked start on the nodes")
+	if losers := bookingsIn(m, r); len(losers) > 0 {
+		count := gang.Plural(len(losers), "waiting job loses its", "waiting jobs lose their")
+		conflicts = append(conflicts, fmt.Sprintf("%s booking on the nodes: %.500s", count, strings.Join(losers, ", ")))
 	}
 	return conflicts
 }
 
-// countBookingsIn counts the bookings that a window would end, because their gangs would still run at its start.
-func countBookingsIn(m *Machine, r *WindowRecord) (count int) {
+// bookingsIn names the gangs whose bookings a window would end, because they would still run at its start.
+func bookingsIn(m *Machine, r *WindowRecord) (names []string) {
 	for _, h := range m.holds.Bookings() {
 		g, at := m.groups[h.Gang], latest(h.At, m.now)
 		if g != nil && g.phase == Waiting && slices.ContainsFunc(r.Selected, h.IsOn) && g.stay().IsClosed(&r.Window, at) {
-			count++
+			names = append(names, g.decl.Owner.Namespace+"/"+g.decl.Owner.Name)
 		}
 	}
-	return count
+	return names
 }

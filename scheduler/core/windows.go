@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -28,6 +29,7 @@ func setWindows(m *Machine, all []window.Window) {
 		publishWindows(m, nodes[i].Node.Name)
 	}
 	m.book.NoteNodeRules()
+	m.hastenSearches(func(*admission.Hold) bool { return true }) // The end of a window can offer victims.
 	for _, id := range ordered.Keys(m.groups) {
 		m.touch(m.groups[id])
 	}

@@ -214,7 +214,7 @@ func TestAWindowReportsTheBookingsThatItEndsAndNoticesThatOutlastIt(t *testing.T
 	c := newWindowSite(t, 1)
 	c.submit(onePod("running", "saves", 8, 10*time.Minute))
 	c.submit(onePod("booked", "team", 8, 2*time.Hour))
-	for in, want := range map[time.Duration]string{0: "before its nodes are free", time.Hour: "1 waiting job loses", 3 * time.Hour: "[]"} {
+	for in, want := range map[time.Duration]string{0: "before its nodes are free", time.Hour: "booking on the nodes: default/booked", 3 * time.Hour: "[]"} {
 		r := core.CheckWindow(c.Machine, window.Window{State: window.Upcoming, Start: c.Now.Add(in), End: c.Now.Add(in + time.Minute)})
 		if got := fmt.Sprint(r.Conflicts); !strings.Contains(got, want) {
 			t.Errorf("in %s: got %s, want %q", in, got, want)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -74,13 +75,18 @@ func describeMaintenance(m *Machine, r *queue.Refusal) gang.Words {
 	return gang.Words{Summary: summary, Evidence: []string{evidence}, Fix: "Wait, or request less."}
 }
 
+// unknownWait is the time within which windows are named to a gang whose start is unknown.
+const unknownWait = 7 * 24 * time.Hour
+
 // describeLaterWindows names the windows that close nodes to a waiting gang between now and its expected start, and the reservations
 // that could let it start sooner.
 func describeLaterWindows(m *Machine, g *group, start time.Time, isAtLimit bool) (sentences []string) {
 	s := g.stay()
-	later := slices.DeleteFunc(closedWindows(m, g, start), func(w *window.Window) bool { return s.IsClosed(w, m.now) })
+	until := cmp.Or(start, m.now.Add(unknownWait))
+	later := slices.DeleteFunc(closedWindows(m, g, until), func(w *window.Window) bool { return s.IsClosed(w, m.now) })
 	if len(later) > 0 {
-		sentences = []string{"Before its start, some of its nodes are reserved by the window " + listWindows(later) + "."}
+		sentences = []string{"Unless it starts by " + window.FormatTime(s.ClosesAt(later[0]).Truncate(time.Second)) +
+			", it must find other nodes or wait for the end of the window " + listWindows(later) + "."}
 	}
 	if isAtLimit { // A reservation lifts no limit.
 		return sentences

@@ -7,6 +7,7 @@ import (
 
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/window"
 )
 
 // The work of a simulation is bounded. Its unit is about a microsecond. The first future may use maxWork. The others share
@@ -81,13 +82,19 @@ func Simulate(s *Snapshot) *Simulation {
 		w := wait{since: r.WaitsSince, missing: missing}
 		if samples := samplesOf(r.Gang, futures, s.Now); samples != nil {
 			w.low, w.median, w.high = quantile(samples, tail), quantile(samples, .5), quantile(samples, 1-tail)
-			if w.isBound, w.missing = lacksRuntimes, ""; s.Waiters[i].AwaitsWindow {
+			if w.isBound, w.missing = lacksRuntimes, ""; s.Waiters[i].AwaitsWindow || followsWindow(s, samples[0]) {
 				w.floor = samples[0]
 			}
 		}
 		result.waits[r.Gang] = w
 	}
 	return result
+}
+
+// followsWindow reports whether a wait ends with a window. No margin of error allows a start within that window.
+func followsWindow(s *Snapshot, log float64) bool {
+	start := s.Now.Add(durationOf(log))
+	return slices.ContainsFunc(s.Windows, func(w window.Window) bool { return w.Applies() && start.Sub(w.End).Abs() < time.Minute })
 }
 
 // samplesOf returns the logarithms of a gang's waits, sorted. The longest wait stands in for the futures that end before the gang's
@@ -114,7 +121,8 @@ const shortWait = 5 * time.Second
 func logOf(d time.Duration) float64 { return math.Log((max(d, 0) + shortWait).Seconds()) }
 
 func durationOf(log float64) time.Duration {
-	return max(time.Duration(min(math.Exp(log), horizon.Seconds())*float64(time.Second))-shortWait, 0)
+	seconds := min(math.Exp(log), horizon.Seconds()) + 1e-6 // A rounding error must not put a start into the previous minute.
+	return max(time.Duration(seconds*float64(time.Second))-shortWait, 0)
 }
 
 // quantile interpolates in a sorted list that is not empty.

@@ -245,7 +245,7 @@ func (r *Refusal) userHas() string {
 	if r.HasSubmitter {
 		return fmt.Sprintf("%.80s has", r.User)
 	}
-	return "the namespace's workloads without a recorded user have"
+	return "the namespace's service accounts and unrecorded users have"
 }
 
 // capWords explains a refusal by a cap.

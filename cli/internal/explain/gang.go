@@ -168,7 +168,7 @@ func startOf(g *explainv1.Gang) string {
 	}
 	if s.Moved != "" && cmp.Or(s.At, s.Supposed, s.By).IsZero() && s.Likely == nil {
 		text += "; the previous estimate no longer holds: " + s.Moved
-	} else if s.Moved != "" {
+	} else if s.Moved != "" && !cmp.Or(s.At, s.Supposed, s.By).IsZero() {
 		text += "; its booking has moved later: " + s.Moved
 	}
 	if sooner := cmp.Or(s.Supposed, s.By); !sooner.IsZero() && !s.At.IsZero() && output.Clock(sooner) != output.Clock(s.At) {

@@ -247,7 +247,8 @@ func (r *creation) create(cmd *cobra.Command, conn client.Client, check checker)
 		options, done = nil, "created"
 	}
 	if err := createOrReplace(ctx, conn, o, options...); apierrors.IsAlreadyExists(err) {
-		return start, fmt.Errorf(`window %s already exists. Choose another name, or change it with "kubectl edit nodewindow %[1]s"`, o.Name)
+		return start, fmt.Errorf(`window %s already exists. To wait for it, repeat its command with --wait. Otherwise choose another name, `+
+			`or change it with "kubectl edit nodewindow %[1]s"`, o.Name)
 	} else if err != nil {
 		return start, withoutCRD(err)
 	}

@@ -40,6 +40,16 @@ func (w *World) SetNode(n cluster.Node) {
 	w.post("node/"+n.Name, core.NodeSet{Node: n})
 }
 
+// SendNodes reports all nodes again, in one event.
+func (w *World) SendNodes() {
+	w.DeliverAll()
+	var e core.NodesSet
+	for _, name := range ordered.Keys(w.Nodes) {
+		e.Nodes = append(e.Nodes, w.Nodes[name])
+	}
+	w.Step(e)
+}
+
 // RemoveNode removes a node. The node's pods stay until the test ends them.
 func (w *World) RemoveNode(name string) {
 	delete(w.Nodes, name)

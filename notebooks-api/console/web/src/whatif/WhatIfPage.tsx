@@ -88,7 +88,7 @@ function QuestionForm({ question, namespaces, change }: { question: Question; na
   )
   return (
     <form className="ask" aria-label="Job to estimate" onSubmit={(event) => event.preventDefault()}>
-      When would {number('workers', 'Number of workers', 1)} workers start, each with {number('gpus', 'GPUs per worker', 0)} GPUs
+      When would {number('workers', 'Number of workers', 1)} workers start, each with {number('gpus', 'GPUs per worker', 0)} {question.gpus === 1 ? 'GPU' : 'GPUs'}
       {question.gpus > 0 && (
         <>
           {' ('}
