@@ -60,7 +60,7 @@ func describeOutlook(m *Machine, g *group, code gang.Code, start time.Time) []st
 	if code == gang.AtLimit {
 		limit = g.checkCaps(g.quotaWithReserve(g.need()))
 	}
-	windows := describeLaterWindows(m, g, start, limit != nil)
+	windows := describeLaterWindows(m, g, code, start)
 	return slices.Concat(windows, describeIdlePolicy(m, g, limit), describeDeferredDrain(m.holds.Of(g.decl.ID)))
 }
 

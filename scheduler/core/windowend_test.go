@@ -10,6 +10,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 	"muster.sh/muster/scheduler/window"
 )
@@ -88,4 +89,41 @@ func TestAGangReclaimsAsSoonAsAReservationEnds(t *testing.T) {
 			t.Errorf("after %s, the gang still waits\n%s", length, c.describe())
 		}
 	}
+}
+
+// The estimate is the oracle for the effect of a window.
+func TestAWindowThatDelaysAGangIsNamed(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		c := &site{steady: newSteady(t.Fatalf)}
+		minutes := func(what string, low, high int) time.Duration {
+			return time.Duration(rapid.IntRange(low, high).Draw(t, what)) * time.Minute
+		}
+		c.nodes(3, 32, 8)
+		team := queue.Spec{Name: "team", Backfill: true, MaxRunning: rapid.Int64Range(0, 2).Draw(t, "running")}
+		if rapid.Bool().Draw(t, "notice") {
+			team.Notice = new(time.Minute)
+		}
+		if rapid.Bool().Draw(t, "capability") {
+			team.Capability = gpusOf(8)
+		}
+		c.queues(team, queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu, rapid.Int64Range(0, 8).Draw(t, "guarantee"))})
+		var waiter *workload
+		for i := range rapid.IntRange(2, 3).Draw(t, "jobs") {
+			waiter = c.submit(onePod(fmt.Sprint("job", i), "team", 8, minutes("runtime", 20, 60), "n0"))
+		}
+		before := estimates(c.World)[waiter.id()]
+		w := window.Window{Name: "planned", Start: c.Now.Add(minutes("start", 0, 90)), Lead: time.Hour}
+		w.Nodes = onNodes(gang.Shape{}, rapid.SampledFrom([][]string{{"n0"}, {"n1", "n2"}}).Draw(t, "nodes")...).Affinity[0]
+		if rapid.Bool().Draw(t, "ends") {
+			w.End = w.Start.Add(minutes("length", 30, 600))
+		}
+		c.SetWindows(w)
+		c.run(5 * time.Second)
+		after, isWaiting := estimates(c.World)[waiter.id()]
+		r, _ := c.Machine.Record(waiter.id())
+		text := fmt.Sprint(r.Verdict, core.DescribeOutlook(c.Machine, waiter.id(), c.Machine.Later(waiter.id())))
+		if isWaiting && (after.Missing != "" || after.At.Sub(before.At) > 5*time.Minute) && !strings.Contains(text, w.Name) {
+			t.Fatalf("the start moves from %+v to %+v, but the explanation is: %s", before, after, text)
+		}
+	})
 }

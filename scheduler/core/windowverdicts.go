@@ -71,24 +71,42 @@ func describeMaintenance(m *Machine, r *queue.Refusal) gang.Words {
 	if len(active) > 0 { // The refusal can be older than the windows.
 		summary = "waiting for the end of the window " + listWindows(active)
 	}
-	evidence := "Until then, the guarantees of other queues leave only " + resource.Describe(r.Resource, max(r.Limit-r.Used, 0)) + "."
-	return gang.Words{Summary: summary, Evidence: []string{evidence}, Fix: "Wait, or request less."}
+	left, fix := "no "+r.Resource, "Wait, or ask an administrator to lower those guarantees."
+	if r.Limit > r.Used {
+		left, fix = "only "+resource.Describe(r.Resource, r.Limit-r.Used), "Wait, or request less."
+	}
+	return gang.Words{Summary: summary, Evidence: []string{"Until then, the guarantees of other queues leave " + left + "."}, Fix: fix}
 }
 
 // unknownWait is the time within which windows are named to a gang whose start is unknown.
 const unknownWait = 7 * 24 * time.Hour
 
-// describeLaterWindows names the windows that close nodes to a waiting gang between now and its expected start, and the reservations
-// that could let it start sooner.
-func describeLaterWindows(m *Machine, g *group, start time.Time, isAtLimit bool) (sentences []string) {
-	s := g.stay()
-	until := cmp.Or(start, m.now.Add(unknownWait))
-	later := slices.DeleteFunc(closedWindows(m, g, until), func(w *window.Window) bool { return s.IsClosed(w, m.now) })
-	if len(later) > 0 {
-		sentences = []string{"Unless it starts by " + window.FormatTime(s.ClosesAt(later[0]).Truncate(time.Second)) +
-			", it must find other nodes or wait for the end of the window " + listWindows(later) + "."}
+// describeLaterWindows names every window that can delay the expected start of a waiting gang, unless the verdict with the given code
+// names it. It also names the reservations that could let the gang start sooner.
+func describeLaterWindows(m *Machine, g *group, code gang.Code, start time.Time) (sentences []string) {
+	if len(m.windows.Current) == 0 {
+		return nil
 	}
-	if isAtLimit { // A reservation lifts no limit.
+	s, until, demand := g.stay(), cmp.Or(start, m.now.Add(unknownWait)), g.demand(g.need())
+	closed, now := closedWindows(m, g, until), closedWindows(m, g, m.now)
+	lacks := m.queues.CheckLimits(g.queueName(), demand)
+	if isNamed := code == gang.NoRoom || code == gang.OverQuota && lacks != nil && lacks.OfCluster(); len(now) > 0 && !isNamed {
+		sentences = []string{"It must also find other nodes or wait for the end of the window " + listWindows(now) + "."}
+	}
+	if later := without(closed, now); len(later) > 0 {
+		sentences = append(sentences, "Unless it starts by "+window.FormatTime(s.ClosesAt(later[0]).Truncate(time.Second))+
+			", it must find other nodes or wait for the end of the window "+listWindows(later)+".")
+	}
+	if m.queues.CommonLimit(g.queueName(), &demand, g.queueName(), &demand) == queue.Root {
+		nodes := nodesByWindow(m)
+		elsewhere := slices.DeleteFunc(without(m.windows.Current, closed), func(w *window.Window) bool {
+			return nodes[w] == nil || w.Start.After(until) || s.Owns(w)
+		})
+		if slices.SortStableFunc(elsewhere, byStart); len(elsewhere) > 0 {
+			sentences = append(sentences, "During the window "+listWindows(elsewhere)+", the guarantees of other queues can leave too little for it.")
+		}
+	}
+	if code == gang.AtLimit { // A reservation lifts no limit.
 		return sentences
 	}
 	own := slices.DeleteFunc(slices.Clone(m.windows.Current), func(w *window.Window) bool {
@@ -99,6 +117,10 @@ func describeLaterWindows(m *Machine, g *group, start time.Time, isAtLimit bool)
 		sentences = append(sentences, "It can start sooner in its queue's reservation "+listWindows(own)+", which estimates ignore.")
 	}
 	return sentences
+}
+
+func without(all, omitted []*window.Window) []*window.Window {
+	return slices.DeleteFunc(slices.Clone(all), func(w *window.Window) bool { return slices.Contains(omitted, w) })
 }
 
 func byStart(a, b *window.Window) int { return a.Start.Compare(b.Start) }

@@ -70,12 +70,12 @@ func forecastText(f *core.Forecast) string {
 func startText(s *core.Start) string {
 	text := "unknown: " + s.Unknown
 	if !s.At.IsZero() {
-		text = fmt.Sprintf("at %s at the latest, on %d nodes", s.At.Format(time.RFC3339), s.Nodes)
+		text = fmt.Sprintf("at %s at the latest, on %s", s.At.Format(time.RFC3339), gang.Plural(s.Nodes, "node", "nodes"))
 	} else if !s.Estimate.IsZero() {
 		text = "about " + s.Estimate.Format(time.RFC3339) + "; " + s.Unknown
 	}
 	if s.At.IsZero() && s.Nodes > 0 {
-		text += fmt.Sprintf("; %d nodes are reserved for this gang", s.Nodes)
+		text += "; " + gang.Plural(s.Nodes, "node is", "nodes are") + " reserved for this gang"
 	}
 	if s.Moved != "" {
 		text += "; its booking has moved later: " + s.Moved

@@ -67,7 +67,7 @@ func schedulingHints(ctx context.Context, c *apiclient.Caller, j *workload.Job, 
 		ctx, cancel := context.WithTimeout(ctx, schedulerTimeout)
 		defer cancel()
 		if g, err := (&apiclient.Scheduler{Caller: c}).GangOf(ctx, namespace, j.Name()); err == nil && g.EvictingWindow != "" {
-			hints.Add("Window", "unless it ends before, its pods are evicted for "+g.EvictingWindow)
+			hints.Add("Window", "unless it ends before, its pods are evicted shortly before "+g.EvictingWindow)
 		}
 	}
 	return hints

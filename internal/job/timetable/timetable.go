@@ -43,8 +43,9 @@ func Parse(expression, zone string, since time.Time) (Times, *field.Error) {
 			"is not a schedule: the day of the week must be from 0 to 6; for Sunday, use 0 or SUN instead of 7, as in 5-6,0")
 	}
 	if err != nil {
+		why, _, _ := strings.Cut(err.Error(), ": strconv.") // The rest repeats the value.
 		return nil, field.Invalid(path, expression,
-			"is not a schedule: "+err.Error()+`; write minute, hour, day, month and weekday, as in "0 2 * * *"`)
+			"is not a schedule: "+strings.Replace(why, "failed to parse int from", "cannot read", 1)+`; write minute, hour, day, month and weekday, as in "0 2 * * *"`)
 	}
 	if every, ok := parsed.(cron.ConstantDelaySchedule); ok {
 		return interval{since: since, delay: every.Delay}, nil

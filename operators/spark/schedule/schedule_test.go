@@ -234,6 +234,7 @@ func TestMistakesNameTheField(t *testing.T) {
 	}{
 		"no schedule":             {schedule(""), "spec.schedule: is not a schedule: "},
 		"a field too few":         {schedule("0 2 * *"), "spec.schedule: \"0 2 * *\" is not a schedule: expected exactly 5 fields"},
+		"a day that isn't":        {schedule("0 9 * * TUES"), "spec.schedule: \"0 9 * * TUES\" is not a schedule: cannot read TUES. Write"},
 		"an hour that isn't":      {schedule("0 25 * * *"), "spec.schedule: \"0 25 * * *\" is not a schedule"},
 		"a descriptor that isn't": {schedule("@fortnightly"), "spec.schedule: \"@fortnightly\" is not a schedule"},
 		"a day that never comes":  {schedule("0 0 30 2 *"), "spec.schedule: \"0 0 30 2 *\" has no time"},
