@@ -141,7 +141,7 @@ func supposePreemptionsDone(m *Machine, s *estimate.Snapshot) {
 
 func snapshotWaiter(m *Machine, g *group) estimate.Waiter {
 	w := estimate.Waiter{Run: g.run(), Rank: g.rank(), NotBefore: g.backedOffUntil(), Evictable: g.mayPassOnForecast(), Stay: *g.stay()}
-	w.Run.Start, w.Stay.IsIn = uint64(m.epoch), nil
+	w.Run.Start, w.Stay.IsIn, w.IsInadmissible = uint64(m.epoch), nil, m.inadmissible[g.decl.ID] == g
 	w.AwaitsWindow = g.quota.lacks != nil && g.quota.lacks.AwaitsWindow || needsClosedNodes(m, g)
 	if w.Request, w.Kind = unique.Make(string(g.decl.ID)), unique.Make(string(g.decl.ID)+" "); len(g.order) > 0 {
 		w.Request, w.Kind = g.kinds().request, g.kinds().run

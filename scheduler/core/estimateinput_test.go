@@ -40,12 +40,17 @@ func TestEstimatesMatchTheStartsIfRuntimesAreExact(t *testing.T) {
 		for i := range rapid.IntRange(0, 3).Draw(t, "earlier jobs") {
 			s.submit(workload{name: fmt.Sprint("e", i), queue: "a", minimum: 1, replicas: 1, shape: one, runtime: time.Second, user: user.Draw(t, "user")})
 		}
+		s.Node("drained", 1, 16)
+		s.SetWindows(window.Window{Name: "drain", Start: s.Now, Nodes: onNodes(gang.Shape{}, "drained").Affinity[0]})
 		if rapid.Bool().Draw(t, "window") {
 			s.addWindow(time.Minute, 40*time.Minute, nil, "n0")
 			s.run(2 * time.Minute)
 		}
 		var jobs []*workload
 		for i := range rapid.IntRange(2, 14).Draw(t, "jobs") {
+			if node := rapid.SampledFrom([]string{"", "", "", "", "missing", "drained"}).Draw(t, "node of a stuck job"); node != "" {
+				s.submit(workload{name: fmt.Sprint("stuck", i), queue: "a", minimum: 1, replicas: 1, shape: onNodes(one, node), user: user.Draw(t, "user")})
+			}
 			pods := rapid.IntRange(1, nodes).Draw(t, "pods")
 			runtime := time.Hour << rapid.IntRange(0, 2).Draw(t, "hours")
 			jobs = append(jobs, s.submit(workload{name: fmt.Sprint("j", i), queue: "a", minimum: pods, replicas: pods, shape: one, runtime: runtime,

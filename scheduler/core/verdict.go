@@ -181,7 +181,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 			v = v.Add("Nodes that are reserved for other queues have another " + resource.Describe(lacks.Resource, closed) + " free.")
 		}
 		if windows := closedWindows(m, g, m.now); len(windows) > 0 && v.RuledOut[gang.NodeInWindow] == 0 {
-			v = v.Add("Some of its nodes are reserved by the window " + listWindows(windows) + ".")
+			v = v.Add(describeClosed(windows))
 		}
 	}
 	return v

@@ -49,7 +49,7 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 		v.Words.Summary = v.Describe().Summary + ", after the window " + closed[len(closed)-1].Name
 	}
 	if v.Code != gang.InWindow {
-		return v.Add(append([]string{"Some of its nodes are reserved by the window " + list + "."}, evidence...)...)
+		return v.Add(append([]string{describeClosed(closed)}, evidence...)...)
 	}
 	if fix == "" && slices.ContainsFunc(closed, func(w *window.Window) bool { return w.End.IsZero() }) {
 		fix = "Ask an administrator when the window will end. The job keeps its position in the queue."
@@ -91,7 +91,9 @@ func describeLaterWindows(m *Machine, g *group, code gang.Code, start time.Time)
 	closed, now := closedWindows(m, g, until), closedWindows(m, g, m.now)
 	lacks := m.queues.CheckLimits(g.queueName(), demand)
 	if isNamed := code == gang.NoRoom || code == gang.OverQuota && lacks != nil && lacks.OfCluster(); len(now) > 0 && !isNamed {
-		sentences = []string{"It must also find other nodes or wait for the end of the window " + listWindows(now) + "."}
+		if sentences = []string{describeClosed(now)}; needsClosedNodes(m, g) {
+			sentences = []string{"In any case, it must wait for the end of the window " + listWindows(now) + "."}
+		}
 	}
 	if later := without(closed, now); len(later) > 0 {
 		sentences = append(sentences, "Unless it starts by "+window.FormatTime(s.ClosesAt(later[0]).Truncate(time.Second))+
@@ -103,7 +105,7 @@ func describeLaterWindows(m *Machine, g *group, code gang.Code, start time.Time)
 			return nodes[w] == nil || w.Start.After(until) || s.Owns(w)
 		})
 		if slices.SortStableFunc(elsewhere, byStart); len(elsewhere) > 0 {
-			sentences = append(sentences, "During the window "+listWindows(elsewhere)+", the guarantees of other queues can leave too little for it.")
+			sentences = append(sentences, "During the window "+listWindows(elsewhere)+", other queues' guarantees can leave too little for it.")
 		}
 	}
 	if code == gang.AtLimit { // A reservation lifts no limit.
@@ -117,6 +119,10 @@ func describeLaterWindows(m *Machine, g *group, code gang.Code, start time.Time)
 		sentences = append(sentences, "It can start sooner in its queue's reservation "+listWindows(own)+", which estimates ignore.")
 	}
 	return sentences
+}
+
+func describeClosed(all []*window.Window) string {
+	return "Some of its nodes are reserved by the window " + listWindows(all) + "."
 }
 
 func without(all, omitted []*window.Window) []*window.Window {

@@ -27,7 +27,7 @@ func budgetCondition(r *core.QueueRecord) metav1.Condition {
 		return metav1.Condition{}
 	case r.Spent >= r.Budget:
 		c.Status, c.Reason = metav1.ConditionFalse, "BudgetUsedUp"
-		c.Message = "the queue has used " + hours + ", so other queues go first; running jobs continue"
+		c.Message = "the queue has used " + hours + ", so other queues go first when it borrows; running jobs continue"
 	case r.Spent >= nearly*r.Budget:
 		c.Reason, c.Message = "BudgetNearlyUsed", "the queue has used at least 80% of "+hours
 	default:

@@ -33,6 +33,8 @@ type future struct {
 	waiting  map[gang.ID]*waiter
 	running  map[gang.ID]*booking.Run
 	podsOf   map[gang.ID][]gang.PodID
+	// inadmissible lists the waiting gangs that the passes skip.
+	inadmissible []*waiter
 	// agenda holds the ends of running gangs and of backoffs.
 	agenda *ordered.Heap[event]
 	starts map[gang.ID]time.Time
@@ -123,7 +125,9 @@ func (f *future) enqueue(given *Waiter) {
 	if w.NotBefore.After(f.now) {
 		f.agenda.Push(event{at: w.NotBefore})
 	}
-	if w.Booking != nil {
+	if w.IsInadmissible {
+		f.skip(w)
+	} else if w.Booking != nil {
 		h := f.holds.Hold(f.claimOf(w, awaited))
 		h.Forecast, h.Promised, h.Drains, h.DrainsFrom = w.Booking.Forecast, w.Booking.Promised, w.Booking.Drains, w.Booking.DrainsFrom
 	}
@@ -228,6 +232,7 @@ func (f *future) advance() bool {
 			f.calendar.All[i].Advance(f.now)
 		}
 		f.setWindows(f.calendar.All)
+		f.requeueAdmissible()
 		f.book.NoteFreed()
 		f.holds.NoteQueueChange()
 	}

@@ -126,7 +126,9 @@ func (p *pass) consider(w *waiter) {
 		}
 		obstacle, p.noRoom[key] = max(obstacle, d.Obstacle), d.Obstacle == admission.Capacity
 	}
-	p.await(w)
+	if p.await(w); p.skipIfInadmissible(w) {
+		return
+	}
 	p.failed[w.Kind], p.failed[w.Request] = true, obstacle <= admission.Quota && len(p.Windows) == 0
 	if p.failures[name]++; p.failures[name] > p.Depth {
 		p.turn.End(name)

@@ -52,6 +52,8 @@ type Waiter struct {
 	Request, Kind unique.Handle[string]
 	// NotBefore is the end of a backoff, or zero.
 	NotBefore time.Time
+	// IsInadmissible is true if the scheduler has found that no end of other gangs lets the gang start.
+	IsInadmissible bool
 	// AwaitsWindow is true if the gang needs nodes that a window has closed.
 	AwaitsWindow bool
 	// Evictable is true if the gang can be backfilled because of a predicted runtime.

@@ -58,7 +58,8 @@ func (n *node) withinBudget(demand resource.Vector) resource.Vector {
 // DescribeBudget explains that a queue or an ancestor has used up its budget.
 func (t *Tree) DescribeBudget(queue string) []string {
 	if n := t.root.overBudget(t.nodes[queue]); n != nil {
-		return []string{fmt.Sprintf("Queue %s has used its %g GPU hours for this month, so other queues go first.", n.Name, n.Budget)}
+		const text = "Queue %s has used its %g GPU hours for this month, so other queues go first when it borrows."
+		return []string{fmt.Sprintf(text, n.Name, n.Budget)}
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ func (t *Tree) MarkInadmissible(id gang.ID) {
 		n.admissible.Remove(id)
 		n.noteGone(id)
 		if !t.promises[promised+id] { // A preemptor keeps its user's turn.
-			n.listOfUser(n.waiting.known[id], false)
+			n.passOnTurn(n.waiting.known[id])
 		}
 	}
 }

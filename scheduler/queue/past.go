@@ -194,7 +194,7 @@ func (t *Tree) DescribePast(queue string, more resource.Vector) []string {
 		}
 		if at.past != nil && !at.branchOf(leaf).isEntitledTo(at.forShares(more)) && slices.ContainsFunc(at.parent.children, goesFirst) {
 			if t.divide(); at.branchOf(leaf).isWithinFair(at.forShares(more)) {
-				return []string{"Queue " + at.Name + " is within its fair share, so it goes before all queues beyond theirs, whatever their past usage."}
+				return []string{"Queue " + at.Name + " is within its fair share, so it goes before queues beyond theirs, whatever their past usage."}
 			}
 			return []string{"Among the queues that borrow, those with less past usage than queue " + at.Name + " go first."}
 		}

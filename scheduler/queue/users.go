@@ -142,6 +142,18 @@ func (n *node) listOfUser(e Entry, isListed bool) {
 	n.settleUser(e.User, u)
 }
 
+// passOnTurn removes a gang that cannot start from the waiting gangs of its user, whose next gang gets the turn.
+func (n *node) passOnTurn(e Entry) {
+	u, served := n.users.byUser[e.User], n.users.served
+	if u == nil {
+		return
+	}
+	turn := u.turn
+	n.listOfUser(e, false)
+	n.users.served, u.turn = served, turn
+	n.assignTurn(u.first)
+}
+
 // settleUser updates the values that follow from a user's usage, demand and gangs.
 func (n *node) settleUser(name string, u *userState) {
 	excess := n.excessOf(u)

@@ -44,8 +44,9 @@ func Parse(expression, zone string, since time.Time) (Times, *field.Error) {
 	}
 	if err != nil {
 		why, _, _ := strings.Cut(err.Error(), ": strconv.") // The rest repeats the value.
+		why = strings.Replace(why, "failed to parse int from", "cannot read", 1)
 		return nil, field.Invalid(path, expression,
-			"is not a schedule: "+strings.Replace(why, "failed to parse int from", "cannot read", 1)+`; write minute, hour, day, month and weekday, as in "0 2 * * *"`)
+			"is not a schedule: "+why+`; write minute, hour, day, month and weekday, as in "0 2 * * *"`)
 	}
 	if every, ok := parsed.(cron.ConstantDelaySchedule); ok {
 		return interval{since: since, delay: every.Delay}, nil
