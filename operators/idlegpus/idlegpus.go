@@ -140,7 +140,7 @@ func (r *releaser) withdrawAll(ctx context.Context) (err error) {
 		o := jobview.Named(c.kind).Object()
 		failure := r.client.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: c.name}, o)
 		if failure == nil {
-			failure = r.withdraw(ctx, c, o)
+			failure = r.withdraw(ctx, c, o, "the metrics store is unavailable")
 		}
 		if failure = client.IgnoreNotFound(failure); failure == nil {
 			delete(r.warned, c)
@@ -151,12 +151,12 @@ func (r *releaser) withdrawAll(ctx context.Context) (err error) {
 }
 
 // withdraw removes the warning of a workload, if it has one.
-func (r *releaser) withdraw(ctx context.Context, c candidate, o *unstructured.Unstructured) error {
+func (r *releaser) withdraw(ctx context.Context, c candidate, o *unstructured.Unstructured, why string) error {
 	if err := r.record(ctx, o, nil, map[string]any{}); err != nil {
 		return err
 	}
 	if !r.warned[c].Deadline.IsZero() {
-		r.events.Eventf(o, nil, corev1.EventTypeNormal, "IdleWarningWithdrawn", "Reconcile", "the deadline for its idle GPUs no longer applies")
+		r.events.Eventf(o, nil, corev1.EventTypeNormal, "IdleWarningWithdrawn", "Reconcile", "the deadline for its GPUs is withdrawn: %s", why)
 	}
 	delete(r.warned, c)
 	return nil
@@ -182,7 +182,7 @@ func (r *releaser) examine(ctx context.Context, c candidate, now time.Time) (*ho
 		return nil, err
 	}
 	if h.held == nil {
-		return nil, r.withdraw(ctx, c, o)
+		return nil, r.withdraw(ctx, c, o, "they are no longer known to be idle, or no job waits for them")
 	}
 	return h, nil
 }

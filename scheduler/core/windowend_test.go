@@ -127,3 +127,15 @@ func TestAWindowThatDelaysAGangIsNamed(t *testing.T) {
 		}
 	})
 }
+
+func TestThePublishedVerdictFollowsAMovedWindowAtOnce(t *testing.T) {
+	c := newWindowSite(t, 1)
+	w := c.addWindow(time.Minute, time.Hour, nil)
+	published, _ := publishedVerdicts(c.World, c.submit(onePod("waiter", "team", 8, time.Hour)).id())
+	for range 3 {
+		w.End = w.End.Add(time.Hour)
+		c.SetWindows(w)
+		c.run(time.Second)
+		wantLastSummary(t, *published, w.String())
+	}
+}

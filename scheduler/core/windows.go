@@ -31,6 +31,7 @@ func setWindows(m *Machine, all []window.Window) {
 	m.book.NoteNodeRules()
 	m.hastenSearches(func(*admission.Hold) bool { return true }) // The end of a window can offer victims.
 	for _, id := range ordered.Keys(m.groups) {
+		m.groups[id].shown.next = time.Time{} // A summary can name the old times.
 		m.touch(m.groups[id])
 	}
 	m.nothingToOffer = false

@@ -58,7 +58,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Queue {{ $labels.queue }} uses less {{ $labels.resource }} than its guarantee while its gangs are waiting.
-          description: Run "muster explain" for the first waiting gang. Nodes may be missing, or pods outside any queue may be using the capacity.
+          description: Run "muster explain" for the first waiting gang. A limit or a window may hold it, nodes may be missing, or pods outside any queue may be using the capacity.
       - alert: MusterEvictionsRefused
         expr: sum by (queue) (muster_scheduler_queue_gangs{verdict="Kept"}) > 0
         for: 15m

@@ -2550,6 +2550,7 @@ export interface components {
             created: string;
             /** Format: date-time */
             ends?: string;
+            evictingWindow?: string;
             extra?: components["schemas"]["ElasticPods"];
             flavors?: components["schemas"]["FlavorStart"][] | null;
             forecast?: components["schemas"]["RuntimeForecast"];
