@@ -24,7 +24,10 @@ var foreign = map[string][]string{
 		"cli/internal/explain/events.go", "internal/job/jobview/probes.go", "internal/job/podloss/podloss.go",
 		"internal/pod/podport/podport.go", "internal/spark/report/fault.go",
 	},
-	"a library": {"internal/job/manifest/manifest.go", "notebooks-api/spark/livy/request.go", "operators/alerts/deliver/mail.go"},
+	"a library": {
+		"internal/job/manifest/manifest.go", "internal/job/timetable/timetable.go", "notebooks-api/spark/livy/request.go",
+		"operators/alerts/deliver/mail.go",
+	},
 }
 
 func TestOnlyTheMessagesOfOtherSystemsAreSearched(t *testing.T) {
