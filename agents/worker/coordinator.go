@@ -120,6 +120,9 @@ func (c *coordinator) round(ctx context.Context, previous Outcome) (first Outcom
 	for len(c.peers) < c.Size && ctx.Err() == nil {
 		c.next(ctx)
 	}
+	if ctx.Err() != nil {
+		return previous, true
+	}
 	for _, p := range c.peers {
 		c.Restarts, p.running = max(c.Restarts, p.Restarts), true
 	}

@@ -3,6 +3,7 @@ package worker
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -20,13 +22,30 @@ import (
 	"muster.sh/muster/internal/pod/reaper"
 )
 
-func freeAddress(t rapid.TB) string {
-	listener, err := net.Listen("tcp", "localhost:0")
+// sharedReaper returns the only reaper of the process. A second one would collect its children.
+var sharedReaper = sync.OnceValue(reaper.New)
+
+type tester interface {
+	Fatal(args ...any)
+	Cleanup(f func())
+}
+
+// reserveAddress returns an address for the coordinators of a test. A socket that is bound but does not listen keeps the kernel from
+// giving the port to other processes while no coordinator runs.
+func reserveAddress(t tester) string {
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer listener.Close()
-	return listener.Addr().String()
+	t.Cleanup(func() { _ = syscall.Close(fd) })
+	syscall.CloseOnExec(fd)
+	reuseErr := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
+	bindErr := syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})
+	bound, err := syscall.Getsockname(fd)
+	if err := errors.Join(reuseErr, bindErr, err); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprint("127.0.0.1:", bound.(*syscall.SockaddrInet4).Port)
 }
 
 // mishap is what happens to one worker in a round. The other workers run until they are stopped.
@@ -53,7 +72,7 @@ func TestWorkersRestartTogether(t *testing.T) {
 		for i := range started {
 			started[i].Add(size)
 		}
-		address, results := freeAddress(t), make([]*Outcome, size)
+		address, results := reserveAddress(t), make([]*Outcome, size)
 		var workers sync.WaitGroup
 		for rank := range size {
 			workers.Go(func() {
@@ -86,8 +105,22 @@ func TestWorkersRestartTogether(t *testing.T) {
 	})
 }
 
+func TestATerminatedCoordinatorStartsNoRound(t *testing.T) {
+	ours, theirs := net.Pipe()
+	c := &coordinator{Gang: &Gang{Size: 2}, peers: map[int]*peer{1: {Conn: ours}}}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	go func() {
+		c.round(ended, Outcome{})
+		_ = ours.Close()
+	}()
+	if o := (order{}); json.NewDecoder(theirs).Decode(&o) == nil {
+		t.Errorf("with a worker missing, the other got %+v", o)
+	}
+}
+
 func TestTheFirstExceptionCountsEvenIfItsWorkerExitsLast(t *testing.T) {
-	address, results := freeAddress(t), make(chan *Outcome)
+	address, results := reserveAddress(t), make(chan *Outcome)
 	for rank := range 2 {
 		go func() {
 			results <- (&Gang{Rank: rank, Size: 2, Coordinator: address}).Run(t.Context(), func(ctx context.Context, _ int) Outcome {
@@ -108,7 +141,7 @@ func TestTheFirstExceptionCountsEvenIfItsWorkerExitsLast(t *testing.T) {
 
 func TestAConnectionErrorCountsAsLaterThanItWasSeen(t *testing.T) {
 	start := time.Now()
-	o := runProgram(t.Context(), reaper.New(), exec.Command("sh", "-c", "echo 'ConnectionError: peer closed' >&2; exit 1"))
+	o := runProgram(t.Context(), sharedReaper(), exec.Command("sh", "-c", "echo 'ConnectionError: peer closed' >&2; exit 1"))
 	if o.Error != "ConnectionError: peer closed" || !o.At.After(start.Add(causeLead)) {
 		t.Errorf("got %+v", o)
 	}
