@@ -87,7 +87,14 @@ func TestJobsKeepToTheirPartitionAndToTheLimitsOfUsers(t *testing.T) {
 
 func TestAJobThatCannotStartIsReported(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{"jobs.csv": threeJobs + "9,9,10,4000000,a\n9,9,10,16,a\n"}, "--nodes 1:gpu=8")
-	requireAll(t, text, "5 jobs", "CANNOT START", "100 % 2", "Longer waits: 2 jobs cannot start in the run Muster", "Muster: 2 jobs cannot start")
+	requireAll(t, text, "5 jobs", "CANNOT START", "100 % 2", "Longer waits: 2 jobs cannot start in the run Muster (queue a)",
+		"Muster: 2 jobs cannot start")
+}
+
+func TestAJobStartsOnNodesOfUnequalSize(t *testing.T) {
+	text, _ := evaluate(t, map[string]string{"jobs.csv": "submit,duration,nodes,gpus\n0,600,2,12\n0,600,2,12\n"},
+		"--nodes 1:gpu=8 --nodes 1:gpu=4")
+	requireAll(t, text, "Muster 5.0 min", "more pods than it had nodes")
 }
 
 func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {

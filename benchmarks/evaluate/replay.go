@@ -33,6 +33,8 @@ type series struct {
 	copies []string
 	// stuck counts the jobs that never start, and adjusted those that differ from the history.
 	stuck, adjusted trace.Tally
+	// stuckQueues holds the queue of each job that never starts.
+	stuckQueues []string
 	// undeclared holds the queues of the history that the file of queues lacks, and unused the reverse.
 	undeclared, unused []string
 	// unreachable counts the nodes that are in no job's partition.
@@ -183,6 +185,9 @@ func (r *replayer) jobOf(from *trace.Job) *simulation.Job {
 	}
 	if j.Pods == 0 {
 		j.Pods = int(r.countPods(all, from.Partition))
+	} else if pods := finerSplit(r.own.kindsFor(from.Partition), all, r.gpu, int64(j.Pods)); pods > 0 {
+		j.Pods = int(pods)
+		r.adjusted.Add("the job is divided into more pods than it had nodes, because equal parts do not fit", "")
 	}
 	// A job with more pods than the cluster has never starts, however many they are.
 	j.Pods = int(min(max(int64(j.Pods), 1), r.total.Pods+1, maxPodsOfJob))
@@ -217,6 +222,7 @@ func (r *replayer) countStuck() {
 	for _, j := range left {
 		v := r.sim.Verdict(j)
 		r.stuck.Add(string(v.Cause()), v.Describe().Summary)
+		r.stuckQueues = append(r.stuckQueues, j.Queue)
 	}
 }
 

@@ -99,8 +99,8 @@ func (r *report) addSeries(s *series, u usage) {
 		row.Stuck += c.N
 	}
 	if row.Stuck > 0 {
-		r.Worse = append(r.Worse, fmt.Sprintf("%s cannot start in the run %s; the waits of all runs omit them, and look shorter",
-			gang.Plural(row.Stuck, "job", "jobs"), s.name))
+		r.Worse = append(r.Worse, fmt.Sprintf("%s cannot start in the run %s (queue %s); the waits of all runs omit them, and look shorter",
+			gang.Plural(row.Stuck, "job", "jobs"), s.name, list(s.stuckQueues)))
 	}
 	if s.evictions > 0 {
 		row.Evictions = fmt.Sprintf("%d, with a loss of %.1f GPU hours", s.evictions, s.lostGPUHours)

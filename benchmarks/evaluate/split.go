@@ -74,6 +74,21 @@ func firstSplit(kinds []nodeKind, job resource.Vector, gpu string) (int64, bool)
 	return choices[max(i, 0)], i >= 0
 }
 
+// finerSplit returns the fewest equal pods that fit empty nodes, for a job that ran on several nodes of unequal size. It returns 0 if
+// the job needs no other split, or if none fits.
+func finerSplit(kinds []nodeKind, job resource.Vector, gpu string, nodes int64) int64 {
+	const maxPodsPerNode = 8
+	if nodes < 2 || nodes > maxPodsOfJob/maxPodsPerNode || len(kinds) < 2 || fits(kinds, podOf(job, gpu, nodes), nodes) {
+		return 0
+	}
+	for pods := nodes + 1; pods <= maxPodsPerNode*nodes; pods++ {
+		if job.Get(gpu)%resource.FromWhole(gpu, pods) == 0 && fits(kinds, podOf(job, gpu, pods), pods) {
+			return pods
+		}
+	}
+	return 0
+}
+
 // podOf returns one of the equal pods of a job. It rounds up to whole GPUs.
 func podOf(job resource.Vector, gpu string, pods int64) resource.Vector {
 	whole := resource.FromWhole(gpu, 1)

@@ -32,12 +32,14 @@ const (
 	state
 )
 
+var timeColumns = []column{eligible, submit, start, end}
+
 // columnNames lists the names of each column, in order of preference. Letter case, spaces and punctuation do not matter.
 var columnNames = map[column][]string{
 	eligible:    {"eligible"},
-	submit:      {"submit", "submit_time", "submitted", "submitted_at", "submission", "created", "created_at", "arrival", "arrival_s"},
+	submit:      {"submit", "submit_time", "submitted", "submitted_at", "submission", "submission_time", "created", "created_at", "arrival", "arrival_s"},
 	start:       {"start", "start_time", "started", "started_at", "start_s"},
-	end:         {"end", "end_time", "ended", "ended_at", "finished", "finished_at", "finish_time", "end_s"},
+	end:         {"end", "end_time", "ended", "ended_at", "finished", "finished_at", "finish", "finish_time", "end_s"},
 	duration:    {"duration", "duration_s", "ElapsedRaw", "elapsed", "runtime"},
 	timeLimit:   {"time_limit", "time_limit_s", "declared_runtime", "TimelimitRaw"},
 	gpus:        {"gpus", "gpu", "num_gpus", "gpu_num", "gpu_count", "ngpus", "nvidia.com/gpu"},
@@ -70,6 +72,8 @@ const hoursAndMinutes = "hh:mm"
 type header struct {
 	names []string
 	index map[column]int
+	// dates holds the position of the date of each column that has only the time of day.
+	dates map[column]int
 	// units holds the unit that the name of a column gives to its plain numbers.
 	units map[column]string
 	// hasDecimalComma is true if the table comes from a locale that writes 1,5 for 1.5.
@@ -86,7 +90,8 @@ func normalize(name string) string {
 }
 
 func headerOf(names []string) header {
-	h, normalized := header{index: map[column]int{}, units: map[column]string{}}, make([]string, len(names))
+	h := header{index: map[column]int{}, dates: map[column]int{}, units: map[column]string{}}
+	normalized := make([]string, len(names))
 	for i, name := range names {
 		h.names, normalized[i] = append(h.names, strings.TrimSpace(name)), normalize(name)
 	}
@@ -95,6 +100,16 @@ func headerOf(names []string) header {
 			if i := slices.Index(normalized, normalize(choice)); i >= 0 {
 				h.index[c] = i
 			}
+		}
+	}
+	for _, c := range timeColumns {
+		isDate := func(name string) bool {
+			return slices.ContainsFunc(columnNames[c], func(choice string) bool { return name == normalize(choice)+"date" })
+		}
+		if i := slices.IndexFunc(normalized, isDate); i >= 0 && h.has(c) {
+			h.dates[c] = i
+		} else if i >= 0 {
+			h.index[c] = i
 		}
 	}
 	if h.has(timeLimit) && normalized[h.index[timeLimit]] == "timelimitraw" { // Unlike ElapsedRaw, it counts minutes.
@@ -115,6 +130,8 @@ func headerOf(names []string) header {
 func (h *header) has(columns ...column) bool {
 	return slices.ContainsFunc(columns, func(c column) bool { _, found := h.index[c]; return found })
 }
+
+func (h *header) hasDate(c column) bool { _, found := h.dates[c]; return found }
 
 var gpuWord = regexp.MustCompile(`(?i)gpu|gres$`)
 
@@ -144,8 +161,10 @@ func (h *header) check() error {
 // unused returns the names of the columns that have no meaning.
 func (h *header) unused() (names []string) {
 	isUsed := map[int]bool{}
-	for _, i := range h.index {
-		isUsed[i] = true
+	for c, i := range h.index {
+		if isUsed[i] = true; h.hasDate(c) {
+			isUsed[h.dates[c]] = true
+		}
 	}
 	for i, name := range h.names {
 		if name != "" && !isUsed[i] {

@@ -112,7 +112,7 @@ func (r *reader) isDayFirst(rows iter.Seq2[row, error], order string) (bool, err
 			continue // The pass that reads the jobs reports it.
 		}
 		r.cells = row.cells
-		for _, c := range []column{eligible, submit, start, end} {
+		for _, c := range timeColumns {
 			parts := numericDate.FindStringSubmatch(r.text(c))
 			if parts == nil || parts[2] == "." {
 				continue
@@ -131,12 +131,21 @@ func (r *reader) isDayFirst(rows iter.Seq2[row, error], order string) (bool, err
 	return false, ambiguous
 }
 
-// text returns a cell of the current row, or "".
+var timeOfDay = regexp.MustCompile(`^\d\d?:\d\d`)
+
+// text returns a cell of the current row, or "". A time of day gets the date from its other column.
 func (r *reader) text(c column) string {
-	if i, has := r.index[c]; has && i < len(r.cells) {
-		return strings.TrimSpace(r.cells[i])
+	cell := func(positions map[column]int) string {
+		if i, has := positions[c]; has && i < len(r.cells) {
+			return strings.TrimSpace(r.cells[i])
+		}
+		return ""
 	}
-	return ""
+	text := cell(r.index)
+	if r.hasDate(c) && timeOfDay.MatchString(text) {
+		return cell(r.dates) + " " + text
+	}
+	return text
 }
 
 func (r *reader) skip(reason, example string) {

@@ -293,3 +293,16 @@ func TestTheTracesAreWhole(t *testing.T) {
 		t.Errorf("an unknown cluster: %v", err)
 	}
 }
+
+func TestADateCanHaveItsOwnColumn(t *testing.T) {
+	want := []Job{{GPUs: 1, Runs: time.Hour, Waited: 20 * time.Minute}}
+	for _, text := range []string{
+		"Submit Date;Submit Time;Start Date;Start Time;End Date;End Time;GPUs\n30/01/2030;23:50;31/01/2030;0:10:00;31/01/2030;1:10 AM;1",
+		"submit_date,start_date,duration,gpus\n2030-01-30 23:50,2030-01-31 00:10,1h,1",
+		"submit_date,submit,start,duration,gpus\n2030-01-30,2030-01-30 23:50,2030-01-31 00:10,1h,1",
+	} {
+		if h := read(t, text, Options{}); !slices.Equal(h.Jobs, want) || h.Unused != nil {
+			t.Errorf("%s: got %+v", text, h)
+		}
+	}
+}
