@@ -110,7 +110,7 @@ func (g *group) hasPassed(first *group) bool {
 
 // holdsUp reports whether g can be evicted for a gang that has a hold, because it runs longer than its declared or predicted runtime.
 func (m *Machine) holdsUp(g, first *group) bool {
-	isLate := g.overruns || g.hasPassed(first) && !g.preemptibleFrom().After(m.now)
+	isLate := g.overruns && !m.trail.HasExceeded(trailKey(first)) || g.hasPassed(first) && !g.preemptibleFrom().After(m.now)
 	return isLate && (m.holds.Of(first.decl.ID) != nil || first.preempts != nil && first.growth == 0 || first.wouldHold)
 }
 

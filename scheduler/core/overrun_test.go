@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -127,5 +128,21 @@ func TestARaisedRuntimeMovesAPromiseAtOnce(t *testing.T) {
 	s.run(2 * time.Second)
 	if start := s.Machine.Booked()[booked.id()]; start.At.Before(s.Now.Add(2*time.Hour)) || !strings.Contains(start.Moved, "raised its runtime") {
 		t.Errorf("got %+v at %s", start, s.Now)
+	}
+}
+
+func TestOverrunsDoNotEvictEachOtherForever(t *testing.T) {
+	for _, queues := range [][]string{{"x", "x"}, {"x", "y"}, {"owed", "owed"}, {"owed", "y"}, {"x", "x", "y"}} {
+		s := newSteady(t.Fatalf)
+		s.nodes(1, 16, 4)
+		s.queues(queue.Spec{Name: "x"}, queue.Spec{Name: "y"}, queue.Spec{Name: "owed", Deserved: gpusOf(4)})
+		for i, name := range queues {
+			s.submit(onePod(fmt.Sprint("late-", i), name, 4, time.Minute)).hangs = true
+		}
+		s.run(3 * time.Hour)
+		before := len(s.evictions)
+		if s.run(3 * time.Hour); len(s.evictions) > before {
+			t.Errorf("queues %s: the evictions continue after the first %d", queues, before)
+		}
 	}
 }

@@ -22,7 +22,7 @@ func (m *Machine) extendTrail(g *group, q *preemption.Query, victims []preemptio
 	for i := range victims {
 		victim := trailKey(m.groups[victims[i].Gang])
 		if m.trail.Add(trailKey(g), victim, q.Grievance); victims[i].Loss.Late {
-			m.trail.NoteOverrun(victim, trailKey(g))
+			m.trail.NoteOverrun(victim, trailKey(g), m.groups[victims[i].Gang].overruns)
 		}
 	}
 }

@@ -37,6 +37,8 @@ type evictions struct {
 	repeated    bool
 	// overran is true if the other workload has evicted this one for an overrun.
 	overran bool
+	// exceeded is true if that overrun was of a declared runtime, and not of a forecast.
+	exceeded bool
 	// shortfall is the maximum of queue.Grievance.Shortfall over all evictions.
 	shortfall resource.Vector
 }
@@ -55,7 +57,21 @@ func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
 
 // NoteOverrun records that a workload was evicted for exceeding its runtime. If it reclaimed the capacity, it would probably
 // lose it again in the same way.
-func (t *Trail) NoteOverrun(late, evictor string) { t.between(late, evictor).overran = true }
+func (t *Trail) NoteOverrun(late, evictor string, wasDeclared bool) {
+	e := t.between(late, evictor)
+	e.overran, e.exceeded = true, e.exceeded || wasDeclared
+}
+
+// HasExceeded reports whether a workload was evicted for exceeding its declared runtime. It may then evict no other workload for that
+// reason, or the two would take turns forever.
+func (t *Trail) HasExceeded(workload string) bool {
+	for _, e := range t.evictions[workload] {
+		if e.exceeded {
+			return true
+		}
+	}
+	return false
+}
 
 func (t *Trail) between(claimant, victim string) *evictions {
 	if t.evictions == nil {
