@@ -262,3 +262,19 @@ func TestEstimatesKeepABookingForTheEndOfAWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestASimulationStopsAtItsLimitOnWork(t *testing.T) {
+	w := coretest.Cluster(1000, 4)
+	submitTimed(w, "runs", "", 501, 4, time.Hour)
+	submitTimed(w, "waits", "", 501, 4, time.Hour)
+	s := core.EstimateInputWith(w.Machine, supposed(w, "", 501, 4), 0, w.Now)
+	for i := range 500 { // Copies are quicker than gangs.
+		ahead := s.Waiters[0]
+		ahead.Rank.Gang += gang.ID(fmt.Sprint(i))
+		ahead.Run.Gang, ahead.Booking = ahead.Rank.Gang, nil
+		s.Waiters = append(s.Waiters, ahead)
+	}
+	if got := new(estimate.Calibration).Apply(estimate.Simulate(s))[s.Only]; got.Missing != estimate.OutOfWork {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -165,7 +165,7 @@ type searches struct {
 	growsFirst string
 	// foundNoVictims is true once a search for victims has failed for the members that currently need capacity.
 	foundNoVictims bool
-	// hasYieldedSearch is true once the gang has left its victims to an earlier gang: see letsEarlierGangSearch.
+	// hasYieldedSearch is true once the gang has left its victims to an earlier gang: see yieldSearch.
 	hasYieldedSearch bool
 	// searchObstacle is the obstacle of the last search.
 	searchObstacle admission.Obstacle

@@ -71,23 +71,23 @@ func (m *Machine) mustLeaveShare(g *group) bool {
 	return first != nil && (!first.foundNoVictims || first.isBeyondShare())
 }
 
-// letsEarlierGangSearch reports whether a gang that has found victims must first let an earlier gang of its queue search again. That
-// gang needs no more, but pauses after a search that may be older than the victims. A gang yields once, so it cannot starve.
-func letsEarlierGangSearch(m *Machine, g *group, shares []planner.Share) bool {
+// yieldSearch lets an earlier gang of the same queue search again before g takes the victims that it has found, and reports whether
+// there is such a gang. That gang needs no more, but pauses after a search that may be older than the victims. A gang yields once,
+// so it cannot starve.
+func yieldSearch(m *Machine, g *group, shares []planner.Share) bool {
 	if g.phase != Waiting || g.hasYieldedSearch {
 		return false
 	}
 	e, asks := g.queueEntry(), g.need().sum()
-	m.hastenSearches(func(h *admission.Hold) bool {
+	canUseShares := func(h *admission.Hold) bool {
 		earlier := m.groups[h.Gang]
 		if earlier.phase != Waiting || h.Queue != e.Queue || !earlier.queueEntry().Before(e) || !earlier.need().sum().Fits(asks) {
 			return false
 		}
 		nodes := m.reachOf(earlier).Nodes(m.book)
-		canUse := !slices.ContainsFunc(shares, func(s planner.Share) bool { return !slices.Contains(nodes, s.Node) })
-		g.hasYieldedSearch = g.hasYieldedSearch || canUse
-		return canUse
-	})
+		return !slices.ContainsFunc(shares, func(s planner.Share) bool { return !slices.Contains(nodes, s.Node) })
+	}
+	g.hasYieldedSearch = m.hastenSearches(canUseShares)
 	return g.hasYieldedSearch
 }
 

@@ -103,7 +103,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	case g.interferes(m.holds, &q.Request, found.Shares), undoesNotices(m, &found),
 		kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
-	case kind == preemption.Reclaim && len(found.Units) > 0 && letsEarlierGangSearch(m, g, found.Shares):
+	case kind == preemption.Reclaim && len(found.Units) > 0 && yieldSearch(m, g, found.Shares):
 		m.searchLater(g, kind, 2*planInterval)
 	case m.opts.CheckPlans && len(g.claim().members) > 0 && (len(found.Units) > 0 || c.alternatives || g.claim().hasPodAffinity()):
 		m.requestCheck(g, q, &found, c)
@@ -202,16 +202,19 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 	}
 }
 
-// hastenSearches ends the pause after a failed search for the gangs of the matching holds, because there might be new victims.
-func (m *Machine) hastenSearches(matches func(*admission.Hold) bool) {
+// hastenSearches ends the pause after a failed search for the gangs of the matching holds, because there might be new victims. It
+// reports whether it has ended any pause.
+func (m *Machine) hastenSearches(matches func(*admission.Hold) bool) (found bool) {
 	for _, h := range m.holds.All() {
 		g := m.groups[h.Gang]
 		if pace := &g.pace[preemption.Reclaim]; g.preempts == nil && pace.WasInVain() && g.futile.until.Before(m.now) && matches(h) {
 			delete(m.sleeping, search{h.Gang, preemption.Reclaim})
 			pace.Hasten(m.now, planInterval)
 			m.searchLater(g, preemption.Reclaim, max(pace.Next.Sub(m.now), time.Millisecond))
+			found = true
 		}
 	}
+	return found
 }
 
 // search identifies one kind of search for the victims of a gang.

@@ -37,6 +37,8 @@ type Occupant struct {
 	Fate Fate
 	// DueAt is the time of the gang's notice. GoneAt is zero if the gang stays for an unknown time.
 	DueAt, GoneAt time.Time
+	// EarlierWindow names another window that evicts the gang first. GoneAt then follows that window.
+	EarlierWindow string
 	// Conflict describes a gang that stays.
 	Conflict string
 }
@@ -220,12 +222,15 @@ func (g *group) asOccupant(r *WindowRecord) Occupant {
 			o.Pods, leavesWhole = append(o.Pods, mem.Name), leavesWhole || mem.runs() && !g.leavesAlone(mem)
 		}
 	}
-	o.GoneAt = latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace)
-	switch {
+	goneFor := func(w *window.Window) time.Time { return latest(g.now, s.LeavesAt(w)).Add(s.Notice + window.Grace) }
+	o.GoneAt = goneFor(w)
+	switch first := g.nextWindow(func(mem *member) bool { return !g.leavesAlone(mem) }); {
 	case g.isOnNotice():
 		o.GoneAt = g.eviction.notice.Until.Add(window.Grace)
 	case g.phase == Leaving || !g.declared:
 		o.GoneAt = latest(g.eviction.since.Add(window.Grace), w.Start)
+	case first != nil && first.Name != w.Name && goneFor(first).Before(o.GoneAt):
+		o.EarlierWindow, o.GoneAt = first.Name, goneFor(first)
 	case s.EndsBefore(w):
 		o.Fate, o.GoneAt = EndsInTime, s.End
 	case len(o.Pods) > 0 && !slices.ContainsFunc(g.order, (*member).isPresent): // Its workload was deleted.

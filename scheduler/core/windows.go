@@ -264,15 +264,15 @@ func leaveWindows(m *Machine, g *group) {
 	}
 }
 
-// nextWindow returns the first window that will evict pods of a running gang, or nil.
-func (g *group) nextWindow() *window.Window {
+// nextWindow returns the first window that will evict a matching member of a running gang, or nil.
+func (g *group) nextWindow(matches func(*member) bool) *window.Window {
 	if len(g.windows.Current) == 0 || g.staysInWindows() {
 		return nil
 	}
 	var first *window.Window
 	s := g.stay()
 	for _, mem := range g.order {
-		if w := g.firstWindowOn(mem.node, s); w != nil && mem.runs() && (first == nil || w.Start.Before(first.Start)) {
+		if w := g.firstWindowOn(mem.node, s); w != nil && mem.runs() && matches(mem) && (first == nil || w.Start.Before(first.Start)) {
 			first = w
 		}
 	}

@@ -568,3 +568,15 @@ func TestAGangThatAGuaranteeRulesOutOnlyBesideACordonIsToldToWait(t *testing.T) 
 	s.Send(core.NodeSet{Node: cordoned})
 	s.wantMessage(s.submit(workload{name: "w", queue: "vision", minimum: 2, replicas: 2, shape: withGPUs(1, 8)}), "Wait for the nodes")
 }
+
+func TestAWindowNamesAnEarlierWindowThatEvictsAGang(t *testing.T) {
+	c := newWindowSite(t, 2)
+	c.submit(workload{name: "wide", queue: "team", minimum: 2, replicas: 2, shape: withGPUs(1, 8), runtime: 3 * time.Hour})
+	first := c.addWindow(time.Hour, time.Hour, nil, "n0")
+	for name, want := range map[string]string{first.Name: "", c.addWindow(5*time.Hour, time.Hour, nil, "n1").Name: first.Name} {
+		r, _ := core.WindowNamed(c.Machine, name)
+		if o := r.Occupants[0]; o.Fate != core.IsEvicted || o.EarlierWindow != want || o.GoneAt.After(first.Start) {
+			t.Errorf("%s: got %+v", name, o)
+		}
+	}
+}

@@ -177,7 +177,9 @@ func (f *future) claimOf(w *waiter, o *Option) *admission.Claim {
 	c := &admission.Claim{Rank: w.rank, Class: o.Class, Request: o.Request, Demand: o.Demand, Runtime: w.Run.Runtime}
 	c.Asks = o.Demand.All
 	if len(f.calendar.Current) > 0 {
-		f.calendar.Close(&c.Request, new(*w.stay), f.now, f.book, true)
+		if f.calendar.Close(&c.Request, new(*w.stay), f.now, f.book, true); c.Request.Closed != nil {
+			f.work += len(f.Nodes) / 40
+		}
 	}
 	return c
 }

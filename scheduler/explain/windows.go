@@ -128,7 +128,7 @@ func windowOf(r *core.WindowRecord, sees func(namespace string) bool) *v1.Window
 		}
 		w.Workloads = append(w.Workloads, v1.Occupant{
 			Namespace: o.Owner.Namespace, Kind: o.Owner.Kind, Name: o.Owner.Name, Queue: o.Queue, Pods: o.Pods,
-			Fate: string(o.Fate), DueAt: o.DueAt, GoneAt: o.GoneAt,
+			Fate: string(o.Fate), DueAt: o.DueAt, GoneAt: o.GoneAt, EarlierWindow: o.EarlierWindow,
 		})
 		if o.Fate == core.IsEvicted || o.Fate == core.Shrinks {
 			w.Workloads[len(w.Workloads)-1].EvictedAt = o.GoneAt.Add(-window.Grace)

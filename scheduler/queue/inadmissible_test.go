@@ -37,7 +37,7 @@ func TestInadmissibleGangIsConsideredAfterRequeue(t *testing.T) {
 			tr.Add(in("first", 1, "a"))
 			tr.Add(in("second", 2, "a"))
 			tr.MarkInadmissible("first")
-			if tr.Len() != 2 || tr.Position("first") != 1 || tr.Position("second") != 2 {
+			if tr.Len() != 2 || tr.Position("first") != 1 || tr.Position("second") != 1 {
 				t.Errorf("%d wait; they are at %d and %d", tr.Len(), tr.Position("first"), tr.Position("second"))
 			}
 			c.change(tr)

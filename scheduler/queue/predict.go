@@ -2,13 +2,13 @@ package queue
 
 import "slices"
 
-// Ahead returns the number of waiting gangs that would go before e in its queue.
+// Ahead returns the number of waiting gangs that would go before e in its queue, apart from inadmissible gangs.
 func (t *Tree) Ahead(e Entry) int {
 	n := t.nodes[e.Queue]
 	if n == nil {
 		return 0
 	}
-	i, _ := slices.BinarySearchFunc(n.waiting.entries, e, compare)
+	i, _ := slices.BinarySearchFunc(n.admissible.entries, e, compare)
 	return i
 }
 

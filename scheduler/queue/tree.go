@@ -277,10 +277,10 @@ func (t *Tree) Remove(id gang.ID) {
 	}
 }
 
-// Position returns the position of a gang in its queue, starting at 1, or 0 if the gang is not waiting.
+// Position returns the position of a gang in its queue, starting at 1, or 0 if the gang is not waiting. See Ahead.
 func (t *Tree) Position(id gang.ID) int {
 	if n := t.waits[id]; n != nil {
-		return n.waiting.Position(id)
+		return t.Ahead(n.waiting.known[id]) + 1
 	}
 	return 0
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,7 +27,7 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 			return setIfPositive(&s.MaxRunning, n, err)
 		}},
 		{v1alpha1.QueueMaxPerUserAnnotation, "use full resource names and units, without flavors, as in memory=64Gi, nvidia.com/gpu=8",
-			func(string) error { return readMaxPerUser(annotations, s) }},
+			func(text string) error { return readMaxPerUser(text, s) }},
 		{v1alpha1.QueueUserTurnsAnnotation, "use true or false", func(text string) error {
 			on, err := strconv.ParseBool(text)
 			if err == nil {
@@ -57,7 +58,14 @@ func readPolicies(annotations map[string]string, s *queue.Spec) (notes []string)
 			return nil
 		}},
 	} {
-		if text, isSet := annotations[setting.key]; isSet && setting.read(strings.TrimSpace(text)) != nil {
+		text, isSet := annotations[setting.key]
+		if !isSet {
+			continue
+		}
+		if err := setting.read(strings.TrimSpace(text)); err != nil {
+			if entry, isOne := errors.AsType[invalidEntry](err); isOne {
+				setting.advice = entry.Error() + "; " + setting.advice
+			}
 			notes = append(notes, fmt.Sprintf("annotation %s=%.64q is ignored: %s", setting.key, text, setting.advice))
 		}
 	}
@@ -74,16 +82,24 @@ func setIfPositive[T ~int64 | ~float64](into *T, value T, err error) error {
 	return nil
 }
 
+// invalidEntry is the entry of a list that makes the list invalid.
+type invalidEntry string
+
+func (e invalidEntry) Error() string { return fmt.Sprintf("the entry %.64q is invalid", string(e)) }
+
 // readMaxPerUser refuses flavors, because the limit is checked before a gang's flavor is chosen. It also refuses memory=512m, which
 // is less than a byte.
-func readMaxPerUser(annotations map[string]string, s *queue.Spec) error {
-	limits, err := amountsIn(annotations, v1alpha1.QueueMaxPerUserAnnotation)
-	for _, limit := range limits {
-		if resource.HasFlavor(limit.Name) || limit.Name == resource.Memory && limit.Value > 0 && limit.Value < 1<<20 {
-			return errInvalidPolicy
+func readMaxPerUser(text string, s *queue.Spec) (err error) {
+	parse := func(list string) (queue.Limits, error) { return parseAmounts(v1alpha1.QueueMaxPerUserAnnotation, list) }
+	isRefused := func(limit resource.Amount) bool {
+		return resource.HasFlavor(limit.Name) || limit.Name == resource.Memory && limit.Value > 0 && limit.Value < 1<<20
+	}
+	for entry := range strings.SplitSeq(text, ",") {
+		if limits, err := parse(entry); err != nil || slices.ContainsFunc(limits, isRefused) {
+			return invalidEntry(strings.TrimSpace(entry))
 		}
 	}
-	s.MaxPerUser = limits
+	s.MaxPerUser, err = parse(text)
 	return err
 }
 

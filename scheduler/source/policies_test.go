@@ -104,3 +104,12 @@ func TestADurationNeedsAUnit(t *testing.T) {
 		}
 	}
 }
+
+func TestTheInvalidEntryOfALimitPerUserIsNamed(t *testing.T) {
+	for _, entry := range []string{"gpu=2", "memory=512m", "nvidia.com/gpu@h100=1", "pods"} {
+		notes := readPolicies(map[string]string{v1alpha1.QueueMaxPerUserAnnotation: "cpu=2, " + entry}, &queue.Spec{})
+		if len(notes) != 1 || !strings.Contains(notes[0], `the entry "`+entry+`"`) {
+			t.Errorf("%s: got %q", entry, notes)
+		}
+	}
+}

@@ -196,6 +196,11 @@ func amountsIn(annotations map[string]string, key string) (queue.Limits, error) 
 	if !ok {
 		return nil, nil
 	}
+	return parseAmounts(key, text)
+}
+
+// parseAmounts parses the value of such an annotation.
+func parseAmounts(key, text string) (queue.Limits, error) {
 	list := v1.ResourceList{}
 	for pair := range strings.SplitSeq(text, ",") {
 		name, amount, _ := strings.Cut(strings.TrimSpace(pair), "=")

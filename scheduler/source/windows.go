@@ -145,7 +145,7 @@ func setTimes(w *window.Window, o *v1alpha1.NodeWindow, now time.Time) error {
 	case spec.Schedule != "":
 		times, invalid := timetable.Parse(spec.Schedule, cmp.Or(spec.TimeZone, "UTC"), o.CreationTimestamp.Time)
 		if invalid != nil {
-			return fmt.Errorf("the %s %.64q %s", strings.TrimPrefix(invalid.Field, "spec."), invalid.BadValue, invalid.Detail)
+			return fmt.Errorf("%s: %.64q %s", invalid.Field, invalid.BadValue, invalid.Detail)
 		}
 		if w.Schedule = strings.TrimSpace(spec.Schedule); !timetable.HasZone(w.Schedule) {
 			w.Schedule = "TZ=" + cmp.Or(spec.TimeZone, "UTC") + " " + w.Schedule

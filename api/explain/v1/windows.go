@@ -63,6 +63,8 @@ type Occupant struct {
 	EvictedAt time.Time `json:"evictedAt,omitzero"`
 	// GoneAt is the time by which the gang will be gone, if that is known.
 	GoneAt time.Time `json:"goneAt,omitzero"`
+	// EarlierWindow names another window that evicts the gang first. EvictedAt and GoneAt then follow that window.
+	EarlierWindow string `json:"earlierWindow,omitempty"`
 }
 
 // The fates of an Occupant.

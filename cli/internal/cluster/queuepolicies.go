@@ -42,7 +42,8 @@ func policiesTable(queues []branch, u unit) *output.Table {
 		}
 		if idle := q.IdleGPUs; idle != nil {
 			action := map[bool]string{false: "released", true: "reported"}[idle.OnlyReports]
-			parts = append(parts, "idle GPUs are "+action+" after "+timespan.Format(time.Duration(idle.TimeoutSeconds)*time.Second))
+			timeout := timespan.Format(time.Duration(idle.TimeoutSeconds) * time.Second)
+			parts = append(parts, "idle GPUs are "+action+" after "+timeout+" (needs the metrics store)")
 		}
 		tone := output.ToneNormal
 		if b := q.Budget; b != nil {

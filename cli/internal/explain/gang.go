@@ -134,7 +134,11 @@ func endOf(g *explainv1.Gang) string {
 
 // startOf describes when a gang will start, or returns "" if nothing is known.
 func startOf(g *explainv1.Gang) string {
-	if g.Phase != "Leaving" && needsAction(&g.Verdict) {
+	switch {
+	case g.Phase == "Leaving" || !needsAction(&g.Verdict):
+	case g.Verdict.Code == "Reserved":
+		return "as soon as its volumes and devices are ready"
+	default:
 		return "never, unless the workload or the cluster changes"
 	}
 	s := g.Start

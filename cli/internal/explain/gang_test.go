@@ -62,6 +62,15 @@ Gang size   3 pods must start together
 Queue       ranking
 Status      TooBig for 3h
 `},
+		"slow volumes": {explainv1.Gang{
+			Queue: "ranking", Minimum: 1, Verdict: explainv1.Verdict{Code: "Reserved", Summary: "can't start yet", NeedsAction: true},
+		}, `Can't start yet.
+
+Start time  as soon as its volumes and devices are ready
+Gang size   1 pod
+Queue       ranking
+Status      Reserved
+`},
 		"not declared yet": {explainv1.Gang{
 			Queue: "default", Verdict: explainv1.Verdict{Code: "Collecting", Summary: "waiting for PodGroup train", Since: ago(15 * time.Minute)},
 		}, `Waiting for PodGroup train.

@@ -26,7 +26,8 @@ func NewListCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `List jobs and schedules of all kinds, with the progress of each job or the reason why it is waiting or
 has failed. A waiting job also shows its likely start, and the range that holds 80 % of the starts.
 An application that spark-submit started is named after its driver pod. Notebooks, services
-and VMs have their own commands. For PodGroups and single pods, use "muster explain NAME".`,
+and VMs have their own commands. For PodGroups and single pods, use "muster explain NAME".
+JSON and YAML hold the stored objects. For a start in those formats, use "muster explain NAME -o json".`,
 		Example: "  muster jobs\n  muster jobs -A -o wide\n  muster jobs --watch\n  muster jobs --schedule etl",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := c.Connect()

@@ -106,13 +106,16 @@ func (o *outcome) complete(pod *corev1.Pod, job *jobview.Job) {
 
 // canEndByLimit reports whether a time limit could spare a gang the window.
 func (o *outcome) canEndByLimit() bool {
-	return o.Fate != explainv1.FateEnds && o.Fate != fateOutside && !o.endsBy.IsZero()
+	return o.Fate != explainv1.FateEnds && o.Fate != fateOutside && o.EarlierWindow == "" && !o.endsBy.IsZero()
 }
 
 func (o *outcome) fails() bool {
 	isAtRisk := o.failure != "" || o.endsInWindow
-	return o.Fate == explainv1.FateEvicted && isAtRisk
+	return o.isEvicted() && isAtRisk
 }
+
+// isEvicted reports whether this window evicts the whole gang.
+func (o *outcome) isEvicted() bool { return o.Fate == explainv1.FateEvicted && o.EarlierWindow == "" }
 
 var ranks = []string{explainv1.FateStays, fateOutside, explainv1.FateEvicted, explainv1.FateShrinks, explainv1.FateEnds}
 
@@ -136,6 +139,8 @@ func (o *outcome) String() string {
 		return "stays, because it has no queue: stop or move it"
 	case o.Fate == fateOutside:
 		return "stays, because it has no queue: use kubectl drain"
+	case o.EarlierWindow != "":
+		return "is evicted at " + at + " by the earlier window " + o.EarlierWindow + ", unless it has ended"
 	case o.fails() && o.failure == "":
 		return "is evicted at " + at + ", and fails unless it can finish on other nodes by its time limit at " + formatTime(o.endsBy)
 	case o.fails():

@@ -129,3 +129,10 @@ func TestAnEvictionThatIsDueHasNoTime(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAJobThatAnEarlierWindowEvictsDoesNotFailThisOne(t *testing.T) {
+	o := outcome{Occupant: explainv1.Occupant{Fate: explainv1.FateEvicted, EarlierWindow: "patching"}, failure: "no retries"}
+	if got := o.String(); o.fails() || got != "is evicted at once by the earlier window patching, unless it has ended" {
+		t.Errorf("got %q", got)
+	}
+}

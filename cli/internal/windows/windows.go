@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -184,6 +185,9 @@ func describe(t output.Terminal, w *explainv1.Window, outcomes []outcome) []stri
 	}
 	if more := w.Occupied - len(w.Workloads) + max(len(outcomes)-maxShown, 0); more > 0 {
 		lines = append(lines, output.CountWithVerb(more, "other workload")+" on the nodes.")
+	}
+	if slices.ContainsFunc(outcomes, func(o outcome) bool { return o.isEvicted() && !o.fails() }) {
+		lines = append(lines, "An evicted job keeps its priority and its queue's share, so it can in turn evict jobs on other nodes.")
 	}
 	return lines
 }

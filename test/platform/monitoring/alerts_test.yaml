@@ -65,6 +65,10 @@ tests:
       - {series: 'muster_scheduler_queue_pending{instance="a",queue="nlp",resource="cpu"}', values: 9x120}
       - {series: 'muster_scheduler_queue_used{instance="a",queue="nlp",resource="cpu"}', values: 4x120}
       - {series: 'muster_scheduler_queue_guaranteed{instance="a",queue="nlp",resource="cpu"}', values: 8x120}
+      - {series: 'muster_scheduler_queue_pending{instance="a",queue="limited",resource="cpu"}', values: 9x120}
+      - {series: 'muster_scheduler_queue_used{instance="a",queue="limited",resource="cpu"}', values: 4x120}
+      - {series: 'muster_scheduler_queue_guaranteed{instance="a",queue="limited",resource="cpu"}', values: 8x120}
+      - {series: 'muster_scheduler_queue_gangs{instance="a",queue="limited",verdict="AtLimit"}', values: 1x120}
       - {series: 'muster_scheduler_queue_budget_used_ratio{instance="a",queue="nlp"}', values: 0.8x120}
       - {series: 'muster_scheduler_queue_budget_used_ratio{instance="a",queue="cv"}', values: 0.79x120}
       - {series: 'spark_application_failed_submission_count{instance="o"}', values: 0+1x120}

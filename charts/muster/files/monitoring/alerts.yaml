@@ -53,12 +53,17 @@ groups:
           summary: Queue {{ $labels.queue }} has used {{ $value | humanizePercentage }} of its GPU hours for this month.
           description: From 100%, other queues go first. Run "muster usage --by user" to see who used the GPU hours, or raise muster.sh/gpu-hours-per-month.
       - alert: MusterQueueBelowGuarantee
-        expr: muster_scheduler_queue_pending > 0 and muster_scheduler_queue_used < muster_scheduler_queue_guaranteed
+        expr: |
+          muster_scheduler_queue_pending > 0 and muster_scheduler_queue_used < muster_scheduler_queue_guaranteed
+          unless on (queue) (
+            muster_scheduler_queue_gangs{verdict=~"AtLimit|InWindow"} > 0
+            unless on (queue) muster_scheduler_queue_gangs{verdict=~"NoRoom|OverQuota|TooBig"} > 0
+          )
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: Queue {{ $labels.queue }} uses less {{ $labels.resource }} than its guarantee while its gangs are waiting.
-          description: Run "muster explain" for the first waiting gang. A limit or a window may hold it, nodes may be missing, or pods outside any queue may be using the capacity.
+          description: Run "muster explain" for the first waiting gang. Nodes may be missing, or pods outside any queue may be using the capacity.
       - alert: MusterEvictionsRefused
         expr: sum by (queue) (muster_scheduler_queue_gangs{verdict="Kept"}) > 0
         for: 15m

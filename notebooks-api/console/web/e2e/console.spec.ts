@@ -137,7 +137,7 @@ test('the queues page lists the policies', async ({ page }) => {
     await route.fulfill({ json: { ...list, items: list.items.map((queue) => ({ ...queue, ...policies })) } })
   })
   await signIn(page, '/console/queues')
-  await expect(page.getByText(/at most 5 jobs; users take turns; idle GPUs are released after 30 min; 12.00 of 10 GPU hours.*goes last/).first()).toBeVisible()
+  await expect(page.getByText(/at most 5 jobs; users take turns; idle GPUs are released after 30 min .*; 12.00 of 10 GPU hours.*goes last/).first()).toBeVisible()
   await expectAccessible(page)
 })
 

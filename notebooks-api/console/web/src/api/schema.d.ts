@@ -4733,6 +4733,7 @@ export interface components {
         WindowOccupant: {
             /** Format: date-time */
             dueAt: string;
+            earlierWindow?: string;
             /** Format: date-time */
             evictedAt?: string;
             fate: string;

@@ -24,7 +24,7 @@ export function Waiting({ job, gang }: { job: Job; gang: Gang }) {
         <div>
           <FlavorStarts job={job} gang={gang} />
           <Alternatives job={job} gang={gang} />
-          {verdict.code === 'NoRoom' && <Fragments gang={gang} />}
+          {verdict.code === 'NoRoom' && !verdict.needsAction && <Fragments gang={gang} />}
         </div>
         <div>
           {quota && <QuotaHolders quota={quota} />}

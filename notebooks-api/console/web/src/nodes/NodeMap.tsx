@@ -84,10 +84,10 @@ const Tile = memo(function Tile({ machine, holder, selected, choose }: { machine
 })
 
 // cellsOf returns one mark per GPU of a node, in this order: used by the selected workload, used by others, free, unusable.
-// A part of a GPU counts as a used GPU.
-export function cellsOf({ gpus, freeGPUs, usedGPUs, unhealthyGPUs, held }: Machine, holder: string): Mark[] {
+// A part of a GPU counts as a used GPU. The GPUs that a window keeps empty count as free, because they work.
+export function cellsOf({ state, gpus, freeGPUs, usedGPUs, unhealthyGPUs, held }: Machine, holder: string): Mark[] {
   const selectedUsage = Math.ceil(held.find(({ id }) => id !== '' && id === holder)?.gpus ?? 0)
-  const [used, free] = [Math.ceil(usedGPUs), Math.floor(freeGPUs)]
+  const [used, free] = [Math.ceil(usedGPUs), Math.floor(state === 'InWindow' ? gpus - usedGPUs : freeGPUs)]
   const marks: [Mark, number][] = [['has', selectedUsage], ['by', used - selectedUsage], ['free', free], ['error', unhealthyGPUs + gpus - used - free]]
   return marks.flatMap(([mark, n]) => Array.from({ length: Math.max(0, Math.round(n)) }, () => mark))
 }

@@ -20,7 +20,7 @@ function policiesOf(queue: Queue, queues: Queue[], resource: Resource): string[]
   if (above.length > 0) parts.push(`the limits of ${above.join(' and ')} apply`)
   if (userTurns) parts.push('users take turns')
   if (usageHalfLife) parts.push(`has used ${withUnit(resource, amount(pastUsage?.[resource.key]))} on average (half-life ${usageHalfLife})`)
-  if (idleGPUs) parts.push(`idle GPUs are ${idleGPUs.onlyReports ? 'reported' : 'released'} after ${formatDuration(1000 * idleGPUs.timeoutSeconds)}`)
+  if (idleGPUs) parts.push(`idle GPUs are ${idleGPUs.onlyReports ? 'reported' : 'released'} after ${formatDuration(1000 * idleGPUs.timeoutSeconds)} (needs the metrics store)`)
   if (budget?.used === 0) parts.push(`${budget.gpuHours} GPU hours a month, with no usage reported yet`)
   else if (budget) parts.push(`${(Math.floor(budget.used * 100) / 100).toFixed(2)} of ${budget.gpuHours} GPU hours used this month`)
   if (budget && budget.used >= budget.gpuHours) parts.push('goes last')

@@ -1,0 +1,1 @@
+import{C as e,Ot as t}from"./index-5GVxRcCg.js";var n=t();function r({namespace:t,emptyLabel:r}){let{queues:i,defaultQueue:a,loaded:o}=e(t),s=!o||i.includes(a);return n.jsxs(n.Fragment,{children:[n.jsx(`option`,{value:``,disabled:!s,children:s?r??`Namespace default${a&&` (${a})`}`:`Choose a queue`}),i.map(e=>n.jsx(`option`,{children:e},e))]})}export{r as t};

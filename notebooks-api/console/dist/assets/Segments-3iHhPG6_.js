@@ -1,1 +1,0 @@
-import{Ot as e}from"./index-DSPSghXx.js";var t=e();function n({label:e,value:n,options:r,onChange:i}){return t.jsx(`span`,{className:`seg`,role:`group`,"aria-label":e,children:r.map(e=>t.jsx(`button`,{type:`button`,"aria-pressed":e.value===n,onClick:()=>i(e.value),children:e.label},e.value))})}export{n as t};

@@ -1,1 +1,0 @@
-import{B as e,Ot as t}from"./index-DSPSghXx.js";var n=t();function r({at:t}){let r=new Date(t);return n.jsxs(`time`,{dateTime:t,title:r.toLocaleString(void 0,{dateStyle:`medium`,timeStyle:`long`}),children:[e(r,new Date),`:`,String(r.getSeconds()).padStart(2,`0`)]})}export{r as t};
