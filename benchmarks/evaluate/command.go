@@ -28,6 +28,20 @@ type options struct {
 	reading                        trace.Options
 }
 
+// oneFile is the value of a flag that must not be repeated, because only the last file would count.
+type oneFile string
+
+func (f *oneFile) String() string { return string(*f) }
+func (*oneFile) Type() string     { return "string" }
+
+func (f *oneFile) Set(path string) error {
+	if *f != "" {
+		return errors.New("the flag takes one file: join the files, which must have the same format")
+	}
+	*f = oneFile(path)
+	return nil
+}
+
 // NewCommand returns the command that replays a site's history.
 func NewCommand() *cobra.Command {
 	var o options
@@ -46,12 +60,12 @@ Without --queues, each queue or Slurm account of the history gets an equal share
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.jobs, "jobs", "", "file with the job history")
+	f.Var((*oneFile)(&o.jobs), "jobs", "file with the job history")
 	f.StringArrayVar(&o.nodes, "nodes", nil, "file with Nodes, or a value such as 16:cpu=64,memory=512Gi,gpu=8")
-	f.StringVar(&o.queues, "queues", "", "file with Queues")
+	f.Var((*oneFile)(&o.queues), "queues", "file with Queues")
 	f.StringArrayVar(&o.addedNodes, "add-nodes", nil, "compare with more nodes: like --nodes, or a count of the most common GPU node")
 	f.StringArrayVar(&o.otherNodes, "compare-nodes", nil, "compare with these nodes instead of --nodes")
-	f.StringVar(&o.otherQueues, "compare-queues", "", "compare with this file instead of --queues")
+	f.Var((*oneFile)(&o.otherQueues), "compare-queues", "compare with this file instead of --queues")
 	f.BoolVar(&o.evicts, "reclaim", false, "evict jobs that borrow the share of another queue (default: true with a file of queues)")
 	f.StringVar(&o.out, "out", "evaluation.html", "file for the report")
 	o.reading.AddFlags(f)

@@ -100,9 +100,9 @@ func TestAJobStartsOnNodesOfUnequalSize(t *testing.T) {
 func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{
 		"jobs.csv": "submit,duration,cpus,account\n0,600,8,ML_Lab\n0,600,8,ML_Lab\n",
-		"q.yaml":   queueWith("ml-lab", "capability: {cpu: 8, nvidia.com/gpu@a100: 4}, deservd: {cpu: 1}"),
+		"q.yaml":   queueWith("ml-lab", "capability: {cpu: 8, nvidia.com/gpu@a100: 4}"),
 	}, "--nodes 2:cpu=8,gpu=1 --queues q.yaml")
-	requireAll(t, text, "Muster 5.0 min", "no job requests any", "the amounts of nvidia.com/gpu@a100", `the unknown field "deservd"`)
+	requireAll(t, text, "Muster 5.0 min", "no job requests any", "the amounts of nvidia.com/gpu@a100")
 }
 
 func TestANodeCanBeInSeveralPartitions(t *testing.T) {
@@ -207,5 +207,17 @@ func TestQueuesWithoutJobsAndAMissingStartAreNoted(t *testing.T) {
 func TestANegativeCountOfNodesNamesTheFlagForFewerNodes(t *testing.T) {
 	if err := new(site).addNodes("-2"); err == nil || !strings.Contains(err.Error(), "--compare-nodes") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestMistakesThatWouldChangeTheResultAreRefused(t *testing.T) {
+	files := map[string]string{"jobs.csv": threeJobs, "q.yaml": queueWith("a", "capabilty: {cpu: 1}")}
+	for args, want := range map[string]string{
+		"--compare-queues q.yaml": `unknown field "capabilty"`, "--jobs jobs.csv": "join the files", "--queues a --queues b": "join the files",
+	} {
+		text, page := evaluate(t, files, "--nodes 1:gpu=8 "+args)
+		if requireAll(t, text, want); page != "" {
+			t.Errorf("%s: got a report", args)
+		}
 	}
 }

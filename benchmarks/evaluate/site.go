@@ -213,10 +213,10 @@ func (s *site) setQueues(path string) error {
 	byName := map[string]queue.Spec{}
 	for _, o := range objects {
 		q := source.ReadQueue(o)
-		if problem := cmp.Or(q.Refused, strings.Join(q.Warnings, "; ")); problem != "" {
+		if problem := cmp.Or(q.Refused, strings.Join(q.Warnings, "; "), unknownFields(o)); problem != "" {
 			return fmt.Errorf("%s: queue %.253s: %s", path, q.Name, problem)
 		}
-		if omitted := ignoredSettings(o, &q); len(omitted) > 0 {
+		if omitted := ignoredSettings(&q); len(omitted) > 0 {
 			s.notes = append(s.notes, fmt.Sprintf("these settings of queue %s in %s: %s", q.Name, path, list(omitted)))
 		}
 		q.Namespaces, q.Listed, q.Closed = nil, false, false
@@ -227,7 +227,7 @@ func (s *site) setQueues(path string) error {
 }
 
 // ignoredSettings names the settings of a queue that have no effect in a replay.
-func ignoredSettings(o *unstructured.Unstructured, q *queue.Spec) (names []string) {
+func ignoredSettings(q *queue.Spec) (names []string) {
 	if q.Budget > 0 {
 		names = append(names, "the budget")
 	}
@@ -239,14 +239,17 @@ func ignoredSettings(o *unstructured.Unstructured, q *queue.Spec) (names []strin
 			names = append(names, "the amounts of "+a.Name)
 		}
 	}
+	return names
+}
+
+// unknownFields describes the unknown fields in the spec of a Queue, or returns "". No API server checks a file for a comparison.
+func unknownFields(o *unstructured.Unstructured) string {
 	spec, _ := o.Object["spec"].(map[string]any)
 	err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(spec, &volcano.QueueSpec{}, true)
 	if strict, isStrict := runtime.AsStrictDecodingError(err); isStrict {
-		for _, unknown := range strict.Errors() {
-			names = append(names, "the "+unknown.Error())
-		}
+		return fmt.Sprintf("%.200s in spec: correct or remove it", strict.Errors()[0])
 	}
-	return names
+	return ""
 }
 
 // readObjects returns the objects of a kind from YAML or JSON documents and lists.

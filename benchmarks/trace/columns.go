@@ -76,6 +76,8 @@ type header struct {
 	dates map[column]int
 	// units holds the unit that the name of a column gives to its plain numbers.
 	units map[column]string
+	// isUTC is true if a name such as "Start (UTC)" gives the time zone.
+	isUTC bool
 	// hasDecimalComma is true if the table comes from a locale that writes 1,5 for 1.5.
 	hasDecimalComma bool
 }
@@ -94,6 +96,9 @@ func headerOf(names []string) header {
 	normalized := make([]string, len(names))
 	for i, name := range names {
 		h.names, normalized[i] = append(h.names, strings.TrimSpace(name)), normalize(name)
+		if plain, isUTC := strings.CutSuffix(normalized[i], "utc"); isUTC {
+			normalized[i], h.isUTC = plain, true
+		}
 	}
 	for c, choices := range columnNames {
 		for _, choice := range slices.Backward(choices) {
@@ -144,7 +149,7 @@ func (h *header) check() error {
 	case len(h.index) < 2: // A value such as gpu can look like a name.
 		return errors.New("no line names the columns: the file needs a header such as submit,start,end,gpus,queue")
 	case !h.has(gpus, tres) && ofGPUs >= 0:
-		return fmt.Errorf("the column %.40q is not read, so no job would have GPUs: name it gpus if it holds each job's total, "+
+		return fmt.Errorf("the column %.40q is not read, so no job would have GPUs: name it gpus if it holds each job's total as a number, "+
 			"export AllocTRES instead, or remove it if no job uses GPUs", unused[ofGPUs])
 	case !h.has(submit, eligible):
 		missing = "a column submit"

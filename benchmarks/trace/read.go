@@ -61,6 +61,9 @@ func Read(text []byte, o Options) (*History, error) {
 	if r.clock.zone, err = time.LoadLocation(o.TimeZone); err != nil {
 		return nil, fmt.Errorf("invalid --time-zone %.64q: use a name such as Europe/Paris", o.TimeZone)
 	}
+	if h.isUTC {
+		r.clock.zone = time.UTC
+	}
 	if r.clock.dayFirst, err = r.isDayFirst(rows, o.DateOrder); err != nil {
 		return nil, err
 	}
@@ -213,11 +216,17 @@ func (r *reader) read(from row) (record, bool) {
 // firstYear separates dates from relative times.
 const firstYear = 2000
 
-var finalState = regexp.MustCompile(`(?i)complete|succe|finish|done|fail|cancel|kill|timeout`)
+var (
+	finalState = regexp.MustCompile(`(?i)complete|succe|finish|done|fail|cancel|kill|timeout`)
+	zoneName   = regexp.MustCompile(`:\d\d [A-Za-z]{3,5}\b`)
+)
 
 func (r *reader) readTimes(j *record) {
 	at := func(c column) time.Time {
-		const want = "a time such as 2030-01-31 12:00:00; a zone's name also needs --time-zone"
+		want := "a time such as 2030-01-31 12:00:00"
+		if zoneName.MatchString(r.text(c)) {
+			want += "; a zone's name also needs --time-zone"
+		}
 		return value(r, c, want, func(text string) (time.Time, error) { return r.clock.parse(&r.header, text) })
 	}
 	span := func(c column) time.Duration {

@@ -2,12 +2,16 @@
 package trace
 
 import (
+	"bytes"
 	"embed"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"muster.sh/muster/internal/input/userfile"
 )
@@ -112,15 +116,34 @@ func Of(cluster string) ([]Job, error) {
 
 // ReadFile reads a history from a file.
 func ReadFile(path string, o Options) (*History, error) {
-	text, err := userfile.ReadText(path)
+	data, err := userfile.ReadContent(path)
 	if err != nil {
 		return nil, err
 	}
-	h, err := Read(text, o)
+	var h *History
+	text, err := textOf(data)
+	if err == nil {
+		h, err = Read(text, o)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return h, nil
+}
+
+// textOf is like userfile.Text, but also accepts Excel's default encoding in western locales. A wrong guess only changes names.
+func textOf(data []byte) ([]byte, error) {
+	if bytes.HasPrefix(data, []byte("\x1f\x8b")) || bytes.HasPrefix(data, []byte("PK\x03\x04")) {
+		return nil, errors.New("the file is compressed, or is a workbook: unpack it, or save it as CSV")
+	}
+	text, err := userfile.Text(data)
+	if err == nil || bytes.IndexByte(data, 0) >= 0 {
+		return text, err
+	}
+	if data, err = charmap.Windows1252.NewDecoder().Bytes(data); err != nil {
+		return nil, err
+	}
+	return userfile.Text(data)
 }
 
 // maxGPUs limits the size of a job, because a replay needs a cluster that fits the job.

@@ -306,3 +306,24 @@ func TestADateCanHaveItsOwnColumn(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesOfOtherProgramsAreRead(t *testing.T) {
+	began := time.Date(2030, 1, 31, 8, 0, 0, 0, time.UTC)
+	for _, data := range []string{
+		"Submit Time (UTC),duration,gpus,user\n2030-01-31 08:00,60,1,Müller",
+		"submit;duration;gpus;user\r\n31.01.2030 09:00;60;1;M\xfcller\r\n",
+		fmt.Sprintf("submit,duration,gpus,user\n%d,60,1,Müller", began.UnixMicro()),
+		fmt.Sprintf("submit,duration,gpus,user\n%d,60,1,Müller", began.UnixNano()),
+	} {
+		text, err := textOf([]byte(data))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if h := read(t, string(text), Options{TimeZone: "Europe/Berlin"}); !h.Began.Equal(began) || h.Jobs[0].User != "Müller" {
+			t.Errorf("%q: got %+v", data, h)
+		}
+	}
+	if _, err := textOf([]byte("\x1f\x8b\x08\x00")); err == nil || !strings.Contains(err.Error(), "unpack") {
+		t.Errorf("got %v for gzip", err)
+	}
+}

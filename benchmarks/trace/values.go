@@ -157,12 +157,16 @@ type clock struct {
 	layout string
 }
 
-// parse parses a date with a time, or a number of seconds or milliseconds since any origin.
+// parse parses a date with a time, or a number of seconds since any origin. The size of a Unix time can also give it a smaller unit.
 func (c *clock) parse(h *header, text string) (time.Time, error) {
-	const firstMillisecond, limit = 1e11, 1e13
-	if n, err := h.parseNumber(text, limit); err == nil {
-		if n < firstMillisecond {
+	if n, err := h.parseNumber(text, 1e19); err == nil && (n <= 1e13 || n >= 1e15) { // 20300131120000 is a date.
+		switch {
+		case n < 1e11:
 			n *= 1000
+		case n >= 1e17:
+			n /= 1e6
+		case n >= 1e15:
+			n /= 1000
 		}
 		return time.UnixMilli(int64(math.Round(n))), nil
 	}
