@@ -217,7 +217,7 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 		start.WhyNoEstimate = whyMissing[found.Missing]
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.
 		start.Likely = likelyOf(found, now, start.At)
-	case !isSimulated && len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at):
+	case !isSimulated && (r.Position > estimate.MaxWaiters || len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at)):
 		start.WhyNoEstimate = whyMissing[estimate.TooFarBack]
 	case r.Since.After(s.at) || r.Created.After(s.at):
 		start.WhyNoEstimate = "Muster has not estimated it yet; ask again in a moment"

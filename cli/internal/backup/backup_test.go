@@ -164,3 +164,13 @@ func TestARestoreCompletesAQueueAndReportsWhatItCannotKeep(t *testing.T) {
 		t.Errorf("got the output %q", out)
 	}
 }
+
+func TestARestoreNamesTheWindowsThatHaveNotEnded(t *testing.T) {
+	for state, want := range map[string]bool{"Active": true, "Upcoming": true, "Ended": false} {
+		var out strings.Builder
+		describeWindow(&out, parse(t, "{kind: NodeWindow, metadata: {name: drain}, status: {state: "+state+"}}"))
+		if strings.Contains(out.String(), "muster window delete drain") != want {
+			t.Errorf("%s: got %q", state, &out)
+		}
+	}
+}

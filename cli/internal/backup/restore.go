@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"slices"
@@ -100,6 +101,14 @@ func (r *restoration) restore(ctx context.Context, archive fs.FS) error {
 	return nil
 }
 
+// describeWindow names a restored window that will empty nodes. Its reason may have passed since the backup.
+func describeWindow(out io.Writer, saved *object) {
+	state, _, _ := unstructured.NestedString(saved.Object, "status", "state")
+	if saved.GetKind() == "NodeWindow" && state != "Ended" {
+		fmt.Fprintf(out, "Window %s applies again; if it is obsolete, run: muster window delete %[1]s\n", saved.GetName())
+	}
+}
+
 func (r *restoration) restoreStore(ctx context.Context, archive fs.FS, component string) error {
 	content, err := archive.Open(entryOf(component))
 	switch {
@@ -150,6 +159,7 @@ func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
 		if err == nil {
 			r.created++
 			r.Serving.describe(r.out, saved)
+			describeWindow(r.out, saved)
 		}
 	case err != nil:
 	case o.GetDeletionTimestamp() != nil:

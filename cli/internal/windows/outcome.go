@@ -48,7 +48,11 @@ func outcomesOf(ctx context.Context, c client.Reader, w *explainv1.Window) ([]ou
 	for i := range all {
 		o := &all[i]
 		o.Occupant, o.name = w.Workloads[i], strings.ToLower(w.Workloads[i].Kind)+"/"+w.Workloads[i].Name
-		if pod := pods[client.ObjectKey{Namespace: o.Namespace, Name: cmp.Or(o.Pods...)}]; pod != nil {
+		member := cmp.Or(o.Pods...)
+		if member == "" && o.Kind == "Pod" { // A Spark driver on another node has reserved capacity here.
+			member = o.Name
+		}
+		if pod := pods[client.ObjectKey{Namespace: o.Namespace, Name: member}]; pod != nil {
 			o.complete(pod, index.jobOf(ctx, pod))
 			o.endsInWindow = !o.endsBy.IsZero() && o.endsBy.Before(cmp.Or(w.End, w.Start.Add(assumedDuration)))
 		}

@@ -69,6 +69,9 @@ func TestTheOutcomeDependsOnTheWorkload(t *testing.T) {
 		}
 		o := explainv1.Occupant{Namespace: "team", Kind: "Pod", Name: "p", Pods: []string{"p"}, Fate: "Evicted", DueAt: due}
 		o.EvictedAt = due.Add(time.Minute)
+		if test.pod == ofSpark { // A node can hold only the reserved capacity of a driver.
+			o.Pods = nil
+		}
 		all, err := outcomesOf(t.Context(), cluster.Build(), &explainv1.Window{End: due.Add(30 * time.Minute), Workloads: []explainv1.Occupant{o}})
 		if err != nil {
 			t.Fatal(err)

@@ -84,6 +84,9 @@ func warningOf(e *corev1.Event) Warning {
 		w.response = e.Message
 	}
 	w.Message = "can't start: " + e.InvolvedObject.Name + ": " + Excerpt(e.Message)
+	if e.Reason == "FailedMount" && e.Count == 1 { // The first attempt can come before the kubelet's permission to read a claim.
+		w.Message += " (first attempt; the next one can succeed)"
+	}
 	return w
 }
 
