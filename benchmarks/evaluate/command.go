@@ -32,8 +32,11 @@ type options struct {
 type oneFile string
 
 func (f *oneFile) String() string { return string(*f) }
-func (*oneFile) Type() string     { return "string" }
 
+// Type implements pflag.Value.
+func (*oneFile) Type() string { return "string" }
+
+// Set implements pflag.Value.
 func (f *oneFile) Set(path string) error {
 	if *f != "" {
 		return errors.New("the flag takes one file: join the files, which must have the same format")

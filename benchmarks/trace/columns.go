@@ -37,7 +37,7 @@ var timeColumns = []column{eligible, submit, start, end}
 // columnNames lists the names of each column, in order of preference. Letter case, spaces and punctuation do not matter.
 var columnNames = map[column][]string{
 	eligible:    {"eligible"},
-	submit:      {"submit", "submit_time", "submitted", "submitted_at", "submission", "submission_time", "created", "created_at", "arrival", "arrival_s"},
+	submit:      {"submit", "submit_time", "submitted", "submitted_at", "submission", "created", "created_at", "arrival", "arrival_s"},
 	start:       {"start", "start_time", "started", "started_at", "start_s"},
 	end:         {"end", "end_time", "ended", "ended_at", "finished", "finished_at", "finish", "finish_time", "end_s"},
 	duration:    {"duration", "duration_s", "ElapsedRaw", "elapsed", "runtime"},

@@ -161,7 +161,7 @@ func describeIdlePolicy(m *Machine, g *group, limit *queue.Refusal) []string {
 			continue
 		}
 		if policy := m.queues.IdleGPUs(holder.queueName()); policy.Timeout > 0 && !policy.OnlyReports {
-			return []string{fmt.Sprintf("It can start sooner if metrics show GPUs of queue %s as idle for %s, because that queue then releases them.",
+			return []string{fmt.Sprintf("It can start sooner if metrics show GPUs of queue %s as idle for %s, because it then releases them.",
 				holder.queueName(), gang.Duration(policy.Timeout))}
 		}
 	}
