@@ -12,7 +12,8 @@ async function expectReadOnly(page: Page) {
   const main = page.getByRole('main')
   await expect(main.getByRole('heading', { level: 1 })).toBeVisible()
   await expect(main.locator('[aria-busy=true]')).toHaveCount(0)
-  await expect(main.getByRole('button', { name: actions }), page.url()).toHaveCount(0)
+  const outsideHeadings = main.locator(':not(th > button)') // The column "Start" sorts a table.
+  await expect(main.getByRole('button', { name: actions }).and(outsideHeadings), page.url()).toHaveCount(0)
   await expect(main.locator('a.btn').filter({ hasText: actions }), page.url()).toHaveCount(0)
   await expect(main, page.url()).not.toContainText(/forbidden|do not have (permission|access)|GET \/v1/i)
 }
