@@ -15,6 +15,7 @@ func contests(list []series) Grid {
 		Title: "Contention",
 		About: "Gangs arrive at fixed times in a cluster that cannot run all of them. The wait times are for the awaited gangs: " +
 			"the large gang, the gangs with the highest priority, or the gangs of the tenants that arrive later. " +
+			"\"Started\" is the worst round, and a gang that never starts waits until the end of the run. " +
 			"CPU utilization is averaged over the scenario. Evicted pods are not re-created, and their work is lost.",
 		Heads: []string{
 			"scenario", "scheduler", "rounds", "awaited: started", "p50", "last", "CPUs used", "evicted pods", "pod-seconds lost",
@@ -41,7 +42,7 @@ func (s series) contestRow(list []series) []string {
 	seconds := func(value func(*trial.Contest) float64) string { return fmt.Sprintf("%.1f s", of(value)) }
 	c := s.good[0].Contest
 	row = append(row,
-		fmt.Sprintf("%.0f of %d", of(func(c *trial.Contest) float64 { return float64(c.Started) }), c.Awaited),
+		fmt.Sprintf("%.0f of %d", s.of(func(r trial.Result) float64 { return float64(r.Contest.Started) }).Min, c.Awaited),
 		seconds(func(c *trial.Contest) float64 { return c.Waited.P50 }), seconds(func(c *trial.Contest) float64 { return c.Waited.Max }),
 		fmt.Sprintf("%.0f %%", 100*of(func(c *trial.Contest) float64 { return c.Utilisation })),
 		fmt.Sprintf("%.0f", of(func(c *trial.Contest) float64 { return float64(c.EvictedPods) })),

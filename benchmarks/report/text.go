@@ -30,7 +30,7 @@ func Line(r trial.Result) string {
 		fmt.Fprintf(&b, "ready after %.1f s, first bind after %.1f s, %.0f MiB", r.Ready, firstBind(r), peakMemory(r))
 	case r.Contest != nil:
 		c := r.Contest
-		fmt.Fprintf(&b, "%d of %d awaited gangs started, after %.1f s at most; %.0f %% used, %.0f pod-seconds evicted",
+		fmt.Fprintf(&b, "%d of %d awaited gangs started, longest wait %.1f s; %.0f %% used, %.0f pod-seconds evicted",
 			c.Started, c.Awaited, c.Waited.Max, 100*c.Utilisation, c.EvictedS)
 	case r.Replay != nil:
 		p := r.Replay

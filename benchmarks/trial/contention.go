@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,7 +146,8 @@ func (m *measured) awaitEnd(ctx context.Context, load *load, arrivals []scenario
 
 // Contest holds the results of a contention scenario.
 type Contest struct {
-	// Waited is the distribution of wait times, in seconds, for the gangs that the scenario measures.
+	// Waited is the distribution of wait times, in seconds, for the gangs that the scenario measures. A gang that never starts
+	// waits until the end of the run.
 	Waited Distribution `json:"waited"`
 	// Awaited is the number of gangs whose wait time the scenario measures, and Started is the number of those gangs
 	// that started.
@@ -174,10 +176,13 @@ func (m *measured) judgeContest(tl *audit.Timeline, gangs []audit.Gang) {
 			continue
 		}
 		c.Awaited++
-		if wait, started := t.StartLatency(); started {
+		wait, started := t.StartLatency()
+		if started {
 			c.Started++
-			waits = append(waits, wait.Seconds())
+		} else {
+			wait = tl.End.Sub(cmp.Or(t.Created, m.began))
 		}
+		waits = append(waits, wait.Seconds())
 	}
 	slices.Sort(waits)
 	c.Waited = distribution(waits)

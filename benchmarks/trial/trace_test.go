@@ -82,3 +82,16 @@ func TestASmallReplay(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+func TestAnAwaitedGangThatNeverStartsWaitsUntilTheEnd(t *testing.T) {
+	began := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	all := scenario.All()
+	m := &measured{began: began, result: &Result{}}
+	m.Scenario = all[slices.IndexFunc(all, func(s scenario.Scenario) bool { return s.Name == "contention/large" })]
+	arrivals := m.Scenario.Arrivals()
+	awaited := arrivals[slices.IndexFunc(arrivals, func(a scenario.Arrival) bool { return a.Awaited })]
+	m.judgeContest(&audit.Timeline{End: began.Add(time.Minute)}, []audit.Gang{replayed(began, awaited.Name, []float64{10}, nil, nil)})
+	if c := m.result.Contest; c.Awaited != 1 || c.Started != 0 || c.Waited.P50 != 50 || c.Waited.Max != 50 {
+		t.Errorf("got %+v", c)
+	}
+}
