@@ -403,6 +403,7 @@ func (c *collector) emitPod(p *pod) {
 		e.Member.UnverifiedHome = home != "" && c.formerHomes[p.gang].unverified
 		e.Member.User, e.Member.ClaimProblem = c.userOf(p), c.volumes.claimProblem(p)
 		c.trackNotice(p, e.Member)
+		c.volumes.track(p)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {
 		return
@@ -430,6 +431,7 @@ func (c *collector) emitNominee(p *pod) {
 func (c *collector) endPod(p *pod, last *v1.Pod) {
 	delete(c.pods, p.obj.UID)
 	delete(c.unpublished, p.obj.UID)
+	delete(c.volumes.waiting, p.obj.UID)
 	c.uncountPod(p)
 	c.trackClaims(p, nil)
 	c.recordNodeGroups(p, nil)

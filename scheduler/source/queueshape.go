@@ -8,6 +8,7 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/internal/resource"
@@ -100,9 +101,12 @@ func (c *collector) reshape() {
 }
 
 // emitAgain emits the matching pods that were emitted before, in a fixed order.
-func (c *collector) emitAgain(matches func(*pod) bool) {
+func (c *collector) emitAgain(matches func(*pod) bool) { c.emitAgainOf(c.pods, matches) }
+
+// emitAgainOf is like emitAgain, for some of the pods.
+func (c *collector) emitAgainOf(candidates map[types.UID]*pod, matches func(*pod) bool) {
 	var pods []*pod
-	for _, p := range c.pods {
+	for _, p := range candidates {
 		if p.emitted != nil && matches(p) {
 			pods = append(pods, p)
 		}

@@ -49,7 +49,7 @@ func (c *collector) setVolumeClaim(namespace, name string, state volumeClaim) {
 	if c.volumes.claims[key] = state; !state.exists {
 		delete(c.volumes.claims, key)
 	}
-	c.emitAgain(func(p *pod) bool { return p.obj.Namespace == namespace && c.hasOtherClaimProblem(p) })
+	c.emitAgainOf(c.volumes.waiting, func(p *pod) bool { return p.obj.Namespace == namespace && c.hasOtherClaimProblem(p) })
 }
 
 // setStorageClass records a storage class, or its removal.
@@ -60,7 +60,7 @@ func (c *collector) setStorageClass(class *storagev1.StorageClass, exists bool) 
 			isStatic:      class.Provisioner == "" || class.Provisioner == volume.NotSupportedProvisioner,
 		}
 	}
-	c.emitAgain(c.hasOtherClaimProblem)
+	c.emitAgainOf(c.volumes.waiting, c.hasOtherClaimProblem)
 }
 
 // setUnboundVolume records a volume that a claim might still get, or its removal.
@@ -70,7 +70,7 @@ func (c *collector) setUnboundVolume(pv *v1.PersistentVolume, exists bool) {
 		c.volumes.unbound[pv.Name] = pv
 	}
 	if old != c.volumes.unbound[pv.Name] && c.volumes.classes[volume.GetPersistentVolumeClass(pv)].isStatic {
-		c.emitAgain(c.hasOtherClaimProblem)
+		c.emitAgainOf(c.volumes.waiting, c.hasOtherClaimProblem)
 	}
 }
 

@@ -2,6 +2,7 @@ package source
 
 import (
 	"reflect"
+	"slices"
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -26,12 +27,23 @@ type volumes struct {
 	claims  map[types.NamespacedName]volumeClaim
 	classes map[string]storageClass
 	unbound map[string]*v1.PersistentVolume
+	// waiting holds the unbound members that mount a claim. A change of a claim or volume affects no other pod.
+	waiting map[types.UID]*pod
 }
 
 func newVolumes() volumes {
 	return volumes{
 		byName: map[string]*boundVolume{}, byClaim: map[types.NamespacedName]*boundVolume{},
 		claims: map[types.NamespacedName]volumeClaim{}, classes: map[string]storageClass{}, unbound: map[string]*v1.PersistentVolume{},
+		waiting: map[types.UID]*pod{},
+	}
+}
+
+// track records whether a member waits with a claim.
+func (all volumes) track(p *pod) {
+	isClaim := func(v v1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
+	if delete(all.waiting, p.obj.UID); !p.isBound() && slices.ContainsFunc(p.obj.Spec.Volumes, isClaim) {
+		all.waiting[p.obj.UID] = p
 	}
 }
 
@@ -65,7 +77,7 @@ func (c *collector) setVolume(name string, v *boundVolume) {
 	if v != nil {
 		c.volumes.byName[name], c.volumes.byClaim[v.claim] = v, v
 	}
-	c.emitAgain(func(p *pod) bool {
+	c.emitAgainOf(c.volumes.waiting, func(p *pod) bool {
 		return !p.isBound() && p.emitted.Member != nil && !reflect.DeepEqual(p.emitted.Member.Shape.Volumes, c.volumes.of(p.obj))
 	})
 }
