@@ -113,6 +113,13 @@ test('the nodes page shows the evidence for a quarantine', async ({ page }) => {
   await expectAccessible(page)
 })
 
+test('the nodes page shows the GPUs that a window keeps empty as free', async ({ page }) => {
+  const node = { name: 'worker-1', state: 'Ready', window: 'course', gpu: 'A100', allocatable: { cpu: '8', 'nvidia.com/gpu': '4' }, free: { cpu: '8', 'nvidia.com/gpu': '3' } }
+  await page.route('**/v1/nodes', (route) => route.fulfill({ json: { items: [node] } }))
+  await signIn(page, '/console/nodes')
+  await expect(page.getByTitle('worker-1: reserved by a window').locator('.roll i')).toHaveClass(['c by', 'c ', 'c ', 'c '])
+})
+
 test('the nodes page has a timeline of windows and booked jobs', async ({ page }) => {
   const inHours = (hours: number) => new Date(Date.now() + hours * 3_600_000).toISOString()
   const common = { state: 'Upcoming', nodes: 2, occupied: 1, staying: 0 }
