@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,7 +93,7 @@ func (r *creation) addFlags(cmd *cobra.Command) {
 	f.StringVar(&spec.Duration, "duration", "", "length of the window, such as 4h (default: until it is deleted)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only print the conflicts and the affected jobs")
 	f.BoolVar(&r.mayFailJobs, "force", false, "also evict jobs that will fail as a result")
-	f.BoolVar(&r.wait, "wait", false, "wait until the window has begun and its nodes are free")
+	f.BoolVar(&r.wait, "wait", false, "wait until the window has begun and the jobs of other queues have left")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "wait")
 }
 
@@ -185,7 +186,17 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	if err != nil {
 		return err
 	}
-	return show(cmd, []string{"The nodes are free" + caveatOf(outcomes) + "."})
+	return show(cmd, describeEmpty(output.TerminalOf(cmd.OutOrStdout()), outcomes))
+}
+
+// describeEmpty reports that the workloads of the queues have left. Other pods are no failure: nearly every node has some, and the next
+// step of a maintenance, kubectl drain, evicts them.
+func describeEmpty(terminal output.Terminal, all []outcome) []string {
+	left := slices.DeleteFunc(all, func(o outcome) bool { return o.Fate != fateOutside })
+	if len(left) == 0 {
+		return []string{"The nodes are free."}
+	}
+	return append([]string{"The workloads of the queues have left, but the nodes are not empty yet:"}, terminal.Lines(tableOfOutcomes(left))...)
 }
 
 // findEarlier returns the window that an earlier run of the same command has created, so that --wait can resume. It returns nil if

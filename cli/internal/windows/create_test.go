@@ -8,7 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/cli/internal/output"
 )
 
 func TestTheStartIsATimeOrADelay(t *testing.T) {
@@ -65,5 +67,13 @@ func TestARepeatedCommandWaitsForItsWindow(t *testing.T) {
 		if got := r.findEarlier(t.Context(), newCluster(t).WithObjects(old).Build()); (got != nil) != test.resumes {
 			t.Errorf("%s: got %v", name, got)
 		}
+	}
+}
+
+func TestAWaitListsThePodsThatRemain(t *testing.T) {
+	dns := outcome{Occupant: explainv1.Occupant{Namespace: "kube-system", Fate: fateOutside}, name: "deployment/coredns"}
+	got := strings.Join(describeEmpty(output.Terminal{}, []outcome{dns}), "\n")
+	if strings.Contains(got, "are free") || !strings.Contains(got, "deployment/coredns") || !strings.Contains(got, "kubectl drain") {
+		t.Errorf("got %s", got)
 	}
 }
