@@ -61,9 +61,10 @@ func EstimateInputInstead(m *Machine, id gang.ID, decl gang.Gang, now time.Time)
 	return s
 }
 
-// EstimateInputVersion changes when the result of EstimateInput would change for another reason than the time.
-func EstimateInputVersion(m *Machine) [3]uint64 {
-	return [3]uint64{m.queues.Changes(), m.book.Changes().Freed, m.history.Count()}
+// EstimateInputVersion returns a number that changes whenever the result of EstimateInput can change for another reason than the time.
+// It also returns the number of changes to the queues, as a measure of the scheduler's load.
+func EstimateInputVersion(m *Machine) (version, queueChanges uint64) {
+	return m.revision, m.queues.Changes()
 }
 
 // AwaitsTurn reports whether a waiting gang with the given verdict starts by itself when other gangs or windows end.

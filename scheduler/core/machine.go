@@ -25,6 +25,8 @@ type Machine struct {
 	// resumesLeft is the number of gangs that may still try to resume a preemption that was not stored, in that step.
 	resumesLeft int
 	epoch       Epoch
+	// revision grows with every step in which more than the time can have changed.
+	revision uint64
 
 	groups  map[gang.ID]*group
 	cohorts cohorts
@@ -170,6 +172,7 @@ func (m *Machine) Step(at time.Time, e Event) []Decision {
 	m.searcher, m.starts, m.unfinished, m.resuming = nil, 0, false, false
 	book, holds := m.book.Changes(), m.holds.Version()
 	if _, isTick := e.(Tick); !isTick {
+		m.revision++
 		m.wakeSearches()
 	}
 	m.holds.BeginStep()
@@ -185,6 +188,7 @@ func (m *Machine) Step(at time.Time, e Event) []Decision {
 		m.review()
 	}
 	if m.recharge(); len(m.out) > 0 || book != m.book.Changes() || holds != m.holds.Version() {
+		m.revision++
 		m.wakeSearches()
 	}
 	out := m.out

@@ -53,7 +53,7 @@ type Estimates struct {
 type Starts struct {
 	of      map[gang.ID]estimate.Estimate
 	at      time.Time
-	version [3]uint64
+	version uint64
 }
 
 // has reports whether the simulation covers a gang.
@@ -111,9 +111,10 @@ func (e *Estimates) renew(ctx context.Context, old *Starts) {
 	}()
 	next, keepsOld := &Starts{at: e.Now()}, false
 	simulation, err := e.simulate(ctx, &e.allowance, func(m *core.Machine) *estimate.Snapshot {
-		next.version = core.EstimateInputVersion(m)
+		var changes uint64
+		next.version, changes = core.EstimateInputVersion(m)
 		isCurrent := old != nil && old.version == next.version && next.at.Sub(old.at) < estimatesLife
-		if keepsOld = !e.refill(next.at, next.version[0]) || isCurrent; keepsOld {
+		if keepsOld = !e.refill(next.at, changes) || isCurrent; keepsOld {
 			return nil
 		}
 		return core.EstimateInput(m, next.at)

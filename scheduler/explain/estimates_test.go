@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/explain"
+	"muster.sh/muster/scheduler/window"
 )
 
 func withEstimates(t *testing.T, w *coretest.World) *explain.API {
@@ -64,8 +65,15 @@ func TestReadersShareASimulationUntilTheClusterChanges(t *testing.T) {
 	if w.Pass(time.Second); e.Current(ctx) != first {
 		t.Error("an unchanged cluster is simulated again")
 	}
-	if declare(w, "red", "sixth", "", 1); e.Current(ctx) == first {
-		t.Error("a new gang is not simulated")
+	for name, change := range map[string]func(){
+		"a new gang": func() { declare(w, "red", "sixth", "", 1) },
+		"a window":   func() { w.SetWindows(window.Window{Name: "later", Start: w.Now.Add(48 * time.Hour)}) },
+		"a budget":   func() { w.SetBudget("red/all", 0) },
+	} {
+		before := e.Current(ctx)
+		if change(); e.Current(ctx) == before {
+			t.Errorf("%s is not simulated", name)
+		}
 	}
 }
 
