@@ -7,7 +7,6 @@ package idlegpus
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,13 +14,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/input/timespan"
-	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/resource"
 )
@@ -197,6 +194,9 @@ func (r *releaser) review(ctx context.Context, h *holder, idle []string, maySusp
 		h.held.WouldSuffice = together.WouldSuffice
 	}
 	next := warningFor(&h.job, h.held, now)
+	if !next.Deadline.IsZero() {
+		next.Pod = h.pod
+	}
 	warning := cmp.Or(r.warned[h.candidate], jobview.IdleGPUsOf(h.object))
 	hasChanged := warning.Deadline.Sub(warning.At) != next.Deadline.Sub(next.At)
 	if areReports := warning.Deadline.IsZero() && next.Deadline.IsZero(); areReports {
@@ -296,29 +296,4 @@ func (r *releaser) suspend(ctx context.Context, h *holder) error {
 	delete(r.warned, c)
 	r.events.Eventf(o, nil, corev1.EventTypeWarning, "SuspendedForIdleGPUs", "Reconcile", "%s", record.Message)
 	return nil
-}
-
-// record sets the annotation of a workload, or removes it if the value is nil, together with a merge patch.
-func (r *releaser) record(ctx context.Context, o *unstructured.Unstructured, value *jobview.IdleGPUs, patch map[string]any) error {
-	var text any
-	stored, exists := o.GetAnnotations()[bookkeeping.IdleGPUs]
-	if value != nil {
-		encoded, err := json.Marshal(value)
-		if text = string(encoded); err != nil || text == stored {
-			return err
-		}
-	} else if !exists {
-		return nil
-	}
-	if err := errors.Join(
-		unstructured.SetNestedField(patch, text, "metadata", "annotations", bookkeeping.IdleGPUs),
-		unstructured.SetNestedField(patch, string(o.GetUID()), "metadata", "uid"),
-	); err != nil {
-		return err
-	}
-	body, err := json.Marshal(patch)
-	if err != nil {
-		return err
-	}
-	return r.client.Patch(ctx, o, client.RawPatch(types.MergePatchType, body))
 }

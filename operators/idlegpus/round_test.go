@@ -10,11 +10,13 @@ import (
 
 	"github.com/prometheus/common/model"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -90,6 +92,14 @@ func (s *idleSite) rounds(count int) (suspended string) {
 	return suspended
 }
 
+func (s *idleSite) deadlineOf(name string) string {
+	var pod corev1.Pod
+	if err := s.client.Get(s.t.Context(), client.ObjectKey{Namespace: "a", Name: name}, &pod); err != nil {
+		s.t.Fatal(err)
+	}
+	return pod.Annotations[bookkeeping.IdleDeadline]
+}
+
 func TestTheSuspensionsAreFewAndSmall(t *testing.T) {
 	for lacking, want := range map[int]string{2: "..b...", 3: "..c...", 8: "..a...", 10: "..ab..", 12: "..ac..", 14: "..acb.", 15: "......"} {
 		if got := newIdleSite(t, map[string]int{"a": 8, "b": 2, "c": 4}, lacking).rounds(6); got != want {
@@ -114,6 +124,9 @@ func TestWorkloadsThatAreNeededTogetherGetTheirDeadlinesTogether(t *testing.T) {
 func TestAnOutageOfTheStoreRestartsTheWarning(t *testing.T) {
 	s := newIdleSite(t, map[string]int{"a": 2}, 2)
 	got := s.rounds(1)
+	if deadline, want := s.deadlineOf("a"), "2030-01-01T12:01:00Z"; deadline != want {
+		t.Errorf("the pod has the deadline %q, want %s", deadline, want)
+	}
 	recorder := events.NewFakeRecorder(10)
 	s.isStoreDown, s.releaser.events = true, recorder
 	if got += s.rounds(2); len(recorder.Events) != 1 || !strings.Contains(<-recorder.Events, "IdleWarningWithdrawn") {
@@ -122,6 +135,9 @@ func TestAnOutageOfTheStoreRestartsTheWarning(t *testing.T) {
 	job := jobview.Named("job").Object()
 	if err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "a", Name: "a"}, job); err != nil || !jobview.IdleGPUsOf(job).At.IsZero() {
 		t.Errorf("during the outage, the warning is %+v (%v)", jobview.IdleGPUsOf(job), err)
+	}
+	if deadline := s.deadlineOf("a"); deadline != "" {
+		t.Errorf("during the outage, the pod has the deadline %s", deadline)
 	}
 	s.isStoreDown = false
 	if got += s.rounds(3); got != ".....a" {

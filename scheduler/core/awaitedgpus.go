@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
@@ -148,7 +149,8 @@ func awaitsGPUsOf(m *Machine, g, holder *group, nodes []string) bool {
 }
 
 // describeIdlePolicy names a queue that would release idle GPUs on the nodes of a waiting gang, and under its limit unless that is nil.
-func describeIdlePolicy(m *Machine, g *group, limit *queue.Refusal) []string {
+// It prefers a release that is announced.
+func describeIdlePolicy(m *Machine, g *group, limit *queue.Refusal) (sentences []string) {
 	if !m.queues.HasIdleTimeouts() || !g.need().sum().HasGPUs() {
 		return nil
 	}
@@ -160,10 +162,21 @@ func describeIdlePolicy(m *Machine, g *group, limit *queue.Refusal) []string {
 		if limit != nil && (!m.queues.IsIn(holder.queueName(), limit.Queue) || limit.Part == queue.OfUser && holder.user() != g.user()) {
 			continue
 		}
-		if policy := m.queues.IdleGPUs(holder.queueName()); policy.Timeout > 0 && !policy.OnlyReports {
-			return []string{fmt.Sprintf("It can start sooner if metrics show GPUs of queue %s as idle for %s, because it then releases them.",
+		policy := m.queues.IdleGPUs(holder.queueName())
+		if policy.Timeout == 0 || policy.OnlyReports {
+			continue
+		}
+		for _, mem := range holder.order {
+			// Tenants can edit the deadline, and the operators can stop before they withdraw it.
+			if mem.IdleDeadline.Sub(m.now).Abs() <= policy.Timeout+time.Minute {
+				return []string{fmt.Sprintf("It can start sooner: queue %s releases idle GPUs after %s, unless they are used again.",
+					holder.queueName(), gang.ExactClock(mem.IdleDeadline))}
+			}
+		}
+		if sentences == nil {
+			sentences = []string{fmt.Sprintf("It can start sooner if metrics show GPUs of queue %s as idle for %s, because it then releases them.",
 				holder.queueName(), gang.Duration(policy.Timeout))}
 		}
 	}
-	return nil
+	return sentences
 }

@@ -1,10 +1,12 @@
 package core_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -69,5 +71,26 @@ func TestGPUsAreNotAwaitedIfTerminatingPodsFreeEnough(t *testing.T) {
 	c.settle()
 	if after := core.GPUsOf(c.Machine, second.id()); !before.WouldSuffice || after.AreAwaited {
 		t.Errorf("got %+v, and then %+v\n%s", before, after, c.describe())
+	}
+}
+
+func TestAWaitingGangIsToldOfAnAnnouncedRelease(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.nodes(1, 32, 8)
+	c.queues(queue.Spec{Name: "team", IdleGPUTimeout: new(time.Hour)})
+	c.submit(onePod("busy", "team", 4, 0))
+	idle, waiter := c.submit(onePod("idle", "team", 4, 0)), c.submit(onePod("waiter", "team", 4, 0))
+	c.want(1, 1, 0)
+	for deadline, isNamed := range map[time.Time]bool{c.Now.Add(time.Minute): true, {}: false, c.Now.AddDate(1, 0, 0): false} {
+		for id, mem := range c.Members {
+			if mem.Gang == idle.id() {
+				mem.IdleDeadline = deadline
+				c.SendPod(id)
+			}
+		}
+		got := core.DescribeOutlook(c.Machine, waiter.id(), core.Estimate{})
+		if len(got) != 1 || strings.Contains(got[0], gang.ExactClock(deadline)) != isNamed {
+			t.Errorf("with the deadline %s, got %q", deadline, got)
+		}
 	}
 }

@@ -56,6 +56,8 @@ type Member struct {
 	// Saved is the time of the gang's last checkpoint, as reported by this pod. It is zero if the pod reports no
 	// checkpoint.
 	Saved time.Time `json:"saved,omitzero"`
+	// IdleDeadline is the time after which the operators suspend the gang, unless it uses its GPUs. Only explanations use it.
+	IdleDeadline time.Time `json:"idleDeadline,omitzero"`
 	// Notice is the preemption notice that is stored on the pod.
 	Notice Notice `json:"notice,omitzero"`
 	// NoticeHidden is true if the annotation that shows the notice to the pod's programs was removed.

@@ -177,7 +177,7 @@ func (m *Machine) upsertMember(t Member) *member {
 		}
 		m.touch(g)
 	}
-	mem.Budgets, mem.Bound, mem.Saved, mem.Labels = t.Budgets, t.Bound, t.Saved, t.Labels
+	mem.Budgets, mem.Bound, mem.Saved, mem.Labels, mem.IdleDeadline = t.Budgets, t.Bound, t.Saved, t.Labels, t.IdleDeadline
 	if t.User != "" && t.User != g.submitter {
 		g.submitter = t.User
 		m.charge(t.Gang)

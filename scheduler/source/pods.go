@@ -8,6 +8,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
@@ -48,6 +49,9 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		}
 		readEvictionNotice(p, e.Member)
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
+		if text := p.Annotations[bookkeeping.IdleDeadline]; text != "" {
+			e.Member.IdleDeadline, _ = time.Parse(time.RFC3339, text)
+		}
 		if p.Spec.NodeName != "" {
 			e.Member.Bound = changedAt(p, v1.PodScheduled, v1.ConditionTrue)
 		}

@@ -22,7 +22,7 @@
 - apiGroups: [""]
   resources: [pods, services]
   verbs: [get, list, watch, create, delete]
-# After Spark exits, the operators set a deadline on the pod to stop its sidecars.
+# After Spark exits, the operators set a deadline on the pod to stop its sidecars. They also annotate pods.
 - apiGroups: [""]
   resources: [pods]
   verbs: [patch]

@@ -43,6 +43,8 @@ const (
 	Incomplete = v1alpha1.Prefix + "incomplete"
 	// IdleGPUs records on a job or a notebook, as JSON, that it was warned or suspended because its GPUs were idle.
 	IdleGPUs = v1alpha1.Prefix + "idle-gpus"
+	// IdleDeadline repeats the deadline of that warning on one pod, in RFC 3339 format, so that the scheduler can name it to waiting jobs.
+	IdleDeadline = v1alpha1.Prefix + "idle-deadline"
 	// Began records on a job with a maximum wait that its current run has started, because an eviction removes all other signs of that.
 	Began = v1alpha1.Prefix + "began"
 	// OriginalSpec records on a Job, as JSON, the original values of the fields that Muster's operators overwrote to
@@ -70,6 +72,7 @@ func UnknownAnnotations(given map[string]string) []string {
 	given = maps.Clone(given)
 	for _, key := range []string{
 		ReservedAddress, UnusedSince, LastFailure, Incomplete, IdleGPUs, Began, OriginalSpec, Lineage, Reruns, RunReport, Restarting,
+		IdleDeadline,
 	} {
 		delete(given, key)
 	}

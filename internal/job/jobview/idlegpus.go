@@ -19,6 +19,8 @@ type IdleGPUs struct {
 	// Until is the time at which a warning expires. Deadline is the time of the suspension that it announces, or zero.
 	Until    time.Time `json:"until,omitzero"`
 	Deadline time.Time `json:"deadline,omitzero"`
+	// Pod names the pod that has the annotation bookkeeping.IdleDeadline.
+	Pod string `json:"pod,omitempty"`
 	// Generation is the first generation in which the workload was suspended. It is zero for a warning.
 	Generation int64 `json:"generation,omitempty"`
 }

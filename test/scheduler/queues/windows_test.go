@@ -123,6 +123,7 @@ func TestIdleGPUsGoToAWaitingJob(t *testing.T) {
 	s.submitJob("next", 1, "")
 	s.awaitEvent("idle", "GPUsIdle", "it will be suspended after")
 	s.requireOutput("status idle", "another job waits for them")
+	s.requireOutput("explain next", "queue lab releases idle GPUs after")
 	s.requireOutput("queues", "idle GPUs are released after 1m")
 	s.run("next", 1)
 	s.run("busy", 1)
