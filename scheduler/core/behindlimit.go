@@ -48,8 +48,8 @@ func reviewSizes(m *Machine) {
 		return big
 	}
 	for e := range m.queues.All() {
-		if g := m.groups[e.Gang]; g != nil && g.phase == Waiting && namesLimit(g.explained) && (g.shown.mightNotFit || isTooBig(g)) {
-			g.shown.mightNotFit, m.reviewed[e.Gang] = true, true
+		if g := m.groups[e.Gang]; g != nil && g.phase == Waiting && namesLimit(g.explained) && (g.shown.isUnplaceable || isTooBig(g)) {
+			m.reviewed[e.Gang] = true
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (m *Machine) explain(g *group) {
 	if code != g.explained {
 		g.explained, g.shown = code, shown{}
 	}
-	g.shown.summary, g.shown.mightNotFit = v.Describe().Summary, v.Unplaceable
+	g.shown.summary, g.shown.isUnplaceable = v.Describe().Summary, v.Unplaceable
 	var waiting []gang.PodID
 	for _, mem := range g.order {
 		if m.waitsForNode(mem.ID) {

@@ -18,13 +18,12 @@ const (
 
 // shown records the last published summary, and when the next update is allowed.
 type shown struct {
-	summary string
+	summary       string
+	isUnplaceable bool
 	// pod is the pod that shows the verdict on behalf of all waiting pods.
 	pod   gang.PodID
 	pause time.Duration
 	next  time.Time
-	// mightNotFit is true if withSizeOfCluster can change the summary. For other gangs, it is not worth its cost.
-	mightNotFit bool
 }
 
 // pauseUpdates records that a summary was published again, and doubles the interval until the next update.
@@ -42,7 +41,7 @@ func (m *Machine) shouldRepublish(g *group) bool {
 	case g.phase != Collecting && g.phase != Waiting && !g.awaitsClaims() || g.isRetrying():
 		return false // in the other states the code is sufficient
 	default:
-		if headline(m, g, g.shown.mightNotFit || g.checks.tooBig).Describe().Summary == g.shown.summary {
+		if headline(m, g).Describe().Summary == g.shown.summary {
 			return false
 		}
 	}

@@ -65,18 +65,14 @@ func (g *group) isRetrying() bool {
 	return false
 }
 
-// headline returns a gang's verdict with its final summary. mightNotFit is false if the gang is known to fit the empty cluster.
-func headline(m *Machine, g *group, mightNotFit bool) gang.Verdict {
-	v := m.reason(g)
-	if mightNotFit {
-		v = withSizeOfCluster(m, g, v)
-	}
-	return withWindows(m, g, v)
+// headline returns a gang's verdict with its final summary.
+func headline(m *Machine, g *group) gang.Verdict {
+	return withWindows(m, g, withSizeOfCluster(m, g, m.reason(g)))
 }
 
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
-	v := m.withLimitsOfNodes(g, headline(m, g, true))
+	v := m.withLimitsOfNodes(g, headline(m, g))
 	v = v.Add(g.describeOrder(v.Code)...).Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...).Add(g.describeSpared()...)
 	takesOver := func(pre *preemption.Preemption) bool { return g.mayTakeOver(m.groups[pre.For]) }
 	if waitsForTurn(v.Code) && slices.ContainsFunc(m.holds.Preemptions(), takesOver) {
@@ -177,9 +173,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
 			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")
 		}
-		if closed := m.queues.ClosedTo(g.queueName()).Get(lacks.Resource); closed > 0 && !lacks.Never {
-			v = v.Add("Nodes that are reserved for other queues have another " + resource.Describe(lacks.Resource, closed) + " free.")
-		}
+		v.Words.Evidence = m.queues.WithReservations(v.Words.Evidence, g.queueName(), lacks)
 		if windows := closedWindows(m, g, m.now); len(windows) > 0 && v.RuledOut[gang.NodeInWindow] == 0 {
 			v = v.Add(describeClosed(windows))
 		}

@@ -139,3 +139,32 @@ func TestThePublishedVerdictFollowsAMovedWindowAtOnce(t *testing.T) {
 		wantLastSummary(t, *published, w.String())
 	}
 }
+
+func TestTheSummaryNamesAWindowBesideAnotherObstacle(t *testing.T) {
+	for _, test := range []struct {
+		spec  queue.Spec
+		nodes []string
+		want  string
+	}{
+		{queue.Spec{MaxPerUser: gpusOf(8)}, []string{"n1"}, "at most 8 GPUs; also waiting for the window window-0"},
+		{queue.Spec{Capability: gpusOf(8)}, []string{"n1"}, "in queue team; also waiting for the window window-0"},
+		{queue.Spec{}, []string{"n0", "n1"}, "with 8 GPUs, outside the window window-0"},
+	} {
+		s := newSteady(t.Fatalf)
+		s.nodes(3, 8, 8)
+		test.spec.Name, test.spec.Weight = "team", 1
+		s.queues(test.spec)
+		s.submit(onePod("first", "team", 8, 0, "n0"))
+		s.addWindow(0, time.Hour, []string{"other"}, "n1")
+		waiter := s.submit(onePod("waiter", "team", 8, 0, test.nodes...))
+		s.want(1, 0)
+		r, _ := s.Machine.Record(waiter.id())
+		if got := r.Verdict.Describe().Summary; !strings.HasSuffix(got, test.want) {
+			t.Errorf("got %q, want the ending %q", got, test.want)
+		}
+		s.run(2 * time.Hour)
+		if r, _ := s.Machine.Record(waiter.id()); strings.Contains(r.Verdict.String(), "window") {
+			t.Errorf("after the window, got %s", r.Verdict)
+		}
+	}
+}

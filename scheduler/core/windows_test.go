@@ -462,6 +462,9 @@ func TestAnUnusedGuaranteeStaysFreeOutsideTheReservationsOfOtherQueues(t *testin
 			}
 			if test.owner == "saves" {
 				c.wantMessage(last, "reserved by the window window-0")
+				owned := 4 * test.ownerRuns
+				c.wantMessage(last, fmt.Sprintf("Of the 32 GPUs in the cluster, jobs use %d, windows reserve %d for other queues, "+
+					"and guarantees keep 8 free.", 16+owned, 8-owned))
 			}
 			c.submit(onePod("guaranteed-0", "keeps", 4, 0))
 			c.submit(onePod("guaranteed-1", "keeps", 4, 0))

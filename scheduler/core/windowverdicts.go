@@ -32,7 +32,8 @@ func closedWindows(m *Machine, g *group, at time.Time) (closed []*window.Window)
 
 // withWindows names the windows that have ruled out nodes in a verdict.
 func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
-	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 || g.hasClaimProblem() {
+	isAlsoLimited := (v.Code == gang.AtLimit || v.Code == gang.OverQuota) && !v.Unplaceable && needsClosedNodes(m, g)
+	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 && !isAlsoLimited || g.hasClaimProblem() {
 		return v
 	}
 	closed := closedWindows(m, g, m.now)
@@ -45,8 +46,14 @@ func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
 		worst = closed[i]
 	}
 	evidence, fix := g.describeStayUntil(worst)
-	if v.Code == gang.NoRoom && needsClosedNodes(m, g) { // It is booked for the end of the windows.
-		v.Words.Summary = v.Describe().Summary + ", after the window " + closed[len(closed)-1].Name
+	switch last := closed[len(closed)-1].Name; {
+	case isAlsoLimited: // The outlook has the times.
+		v.Words.Summary = v.Describe().Summary + "; also waiting for the window " + last
+		return v.Add(evidence...)
+	case v.Code == gang.NoRoom && needsClosedNodes(m, g): // It is booked for the end of the windows.
+		v.Words.Summary = v.Describe().Summary + ", after the window " + last
+	case v.Code == gang.NoRoom:
+		v.Words.Summary = v.Describe().Summary + ", outside the window " + last
 	}
 	if v.Code != gang.InWindow {
 		return v.Add(append([]string{describeClosed(closed)}, evidence...)...)
