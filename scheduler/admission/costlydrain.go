@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"slices"
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
@@ -47,7 +48,24 @@ func (t *Table) meanRuntime(ends []booking.Ending) time.Duration {
 	return sum / max(count, 1)
 }
 
-// DefersTo reports whether a job may use the nodes of a hold because their drain has not begun.
+// DefersTo reports whether a job may use the nodes of a hold because their drain has not begun, or is futile.
 func (t *Table) DefersTo(h *Hold, j *Job) bool {
-	return h.DrainsFrom.After(t.cluster.Now()) && !j.RunsForever && j.Queue == h.Queue && j.Priority >= h.Priority
+	if j.RunsForever || j.Queue != h.Queue {
+		return false
+	}
+	isDeferred := h.DrainsFrom.After(t.cluster.Now()) && j.Priority >= h.Priority
+	return isDeferred || t.IsOvertaken(h) && t.cluster.Queues.IsWithinShare(j.Queue, j.Asks)
+}
+
+// IsOvertaken reports whether a gang is larger than its queue's whole fair share, and waits for a gang of another queue that has passed it.
+// Other queues can do that forever, so a drain would only keep the share of the gang's own queue idle.
+func (t *Table) IsOvertaken(h *Hold) bool {
+	queues := t.cluster.Queues
+	if h.Promised || h.Entitled || h.Repairs || h.Class.IsQuota() || h.FirstSince.IsZero() || !queues.Backfills(h.Queue) {
+		return false
+	}
+	return queues.IsShared() && !h.Asks.Fits(queues.FairShare(h.Queue)) && slices.ContainsFunc(h.After, func(e booking.Ending) bool {
+		launched, _ := t.cluster.Launched(e.Gang)
+		return launched.After(h.FirstSince) && queues.ChargedTo(e.Gang) != h.Queue
+	})
 }

@@ -2,6 +2,8 @@ package core_test
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +48,46 @@ func TestACostlyDrainIsDeferredOnce(t *testing.T) {
 		waited := large.started.Sub(submitted)
 		if isDeferred := passed > 2*int(c.cores); isDeferred != c.deferred || explained != c.deferred || waited < 0 || waited > 5*time.Hour {
 			t.Errorf("%+v: %d jobs passed the gang, which waited for %s; explained: %t", c, passed, waited, explained)
+		}
+	}
+}
+
+// Another queue has a backlog, and keeps its half of the cluster. A gang needs more than the other half.
+func TestAGangThatCannotStartDoesNotKeepItsQueuesShareIdle(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, c := range []struct {
+		guarantee    int64
+		pods         int
+		isUndeclared bool
+	}{{0, 3, true}, {8, 4, true}, {0, 4, false}, {8, 3, false}} {
+		s := newSteady(t.Fatalf)
+		s.nodes(4, 32, 8)
+		own := queue.Spec{Name: "own", Weight: 1, Backfill: true, Guarantee: withGPUs(0, c.guarantee).Request}
+		s.queues(own, queue.Spec{Name: "other", Weight: 1, Backfill: true})
+		count := 0
+		submit := func(name string, jobs int) (all []*workload) {
+			for range jobs {
+				count++
+				w := onePod(fmt.Sprint("job", count), name, 8, time.Duration(600+random.IntN(600))*time.Second)
+				w.undeclared = c.isUndeclared
+				all = append(all, s.submit(w))
+			}
+			return all
+		}
+		submit("own", 2)
+		rivals := submit("other", 30)
+		large := s.submit(workload{name: "large", queue: "own", minimum: c.pods, replicas: c.pods, shape: withGPUs(1, 8), runtime: time.Hour})
+		small := submit("own", 60)
+		s.run(2 * time.Hour)
+		// In the 100 minutes after the first jobs, two nodes start about ten jobs.
+		if started := len(slices.DeleteFunc(small, func(w *workload) bool { return w.started.IsZero() })); started < 8 {
+			t.Fatalf("%+v: only %d small jobs have started\n%s", c, started, s.describe())
+		}
+		s.run(6 * time.Hour)
+		// The last rival ends, and then the small jobs that started beside it.
+		last := slices.MaxFunc(rivals, func(a, b *workload) int { return a.started.Compare(b.started) }).started
+		if large.started.IsZero() || large.started.Sub(last) > 45*time.Minute {
+			t.Errorf("%+v: the last job of the other queue started at %s, and the gang at %s", c, last, large.started)
 		}
 	}
 }

@@ -61,10 +61,15 @@ func describeOutlook(m *Machine, g *group, code gang.Code, start time.Time) []st
 		limit = g.checkCaps(g.quotaWithReserve(g.need()))
 	}
 	windows := describeLaterWindows(m, g, code, start)
-	return slices.Concat(windows, describeIdlePolicy(m, g, limit), describeDeferredDrain(m.holds.Of(g.decl.ID)))
+	return slices.Concat(windows, describeIdlePolicy(m, g, limit), describeDeferredDrain(m.holds, g.decl.ID))
 }
 
-func describeDeferredDrain(h *admission.Hold) []string {
+func describeDeferredDrain(holds *admission.Table, id gang.ID) []string {
+	h := holds.Of(id)
+	if h != nil && holds.IsOvertaken(h) {
+		return []string{"It is larger than its queue's fair share, and other queues keep using theirs. Until they stop, later jobs of its " +
+			"queue can use that share."}
+	}
 	if h == nil || h.DrainsFrom.IsZero() {
 		return nil
 	}
