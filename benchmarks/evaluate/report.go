@@ -125,7 +125,8 @@ func (r *report) addSeries(s *series, u usage) {
 	overlap := 2 * float64(len(used.parts)) / u.period.Seconds() // Times are rounded to seconds.
 	if slices.Max(used.parts) > full+100*overlap || used.mean > full {
 		r.Notes = append(r.Notes, fmt.Sprintf("the observed jobs used up to %.0f %% of the %ss of --nodes: "+
-			"the real cluster was larger, jobs were interrupted, or rows lack their end", slices.Max(used.parts), u.name()))
+			"the real cluster was larger, jobs were interrupted, or their recorded ends are missing or late",
+			slices.Max(used.parts), u.name()))
 	}
 }
 

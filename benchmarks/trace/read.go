@@ -72,7 +72,11 @@ func Read(text []byte, o Options) (*History, error) {
 		return nil, err
 	}
 	if len(records) == 0 {
-		return nil, errors.New(strings.Join(append([]string{"the file has no jobs that can be replayed"}, r.history.Notes()...), "; "))
+		notes := append([]string{"the file has no jobs that can be replayed"}, r.history.Notes()...)
+		if len(r.history.Skipped) > 0 {
+			notes = append(notes, "if a column has another meaning, rename it")
+		}
+		return nil, errors.New(strings.Join(notes, "; "))
 	}
 	return &r.history, r.finish(records)
 }
@@ -191,8 +195,10 @@ func (r *reader) read(from row) (record, bool) {
 	switch {
 	case from.cells == nil:
 		r.skip("a quote is misplaced", "")
-	case isBlank(from.cells), isHeader:
+	case isBlank(from.cells):
 		return record{}, false
+	case isHeader:
+		r.skip("the row repeats the header", "")
 	case len(from.cells) > len(r.names) && !isBlank(from.cells[len(r.names):]):
 		r.skip("the row has more values than the header", "")
 	case strings.Contains(r.text(jobID), ".") && r.has(tres):
