@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/problem"
@@ -212,7 +213,7 @@ func (j *Job) showStart(starts schedulerclient.Starts, pods []jobview.PodStatus)
 	for i := range pods {
 		names[i] = pods[i].Name
 	}
-	start := starts.Of(j.Namespace, j.Kind+"/"+j.Name, names)
+	start := starts.Of(j.Namespace, j.Kind+"/"+j.Name, cause.Code(j.Cause), names)
 	j.LikelyStart, j.WhyNoEstimate = start.Likely, start.WhyNone
 }
 

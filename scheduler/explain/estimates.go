@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime/debug"
@@ -73,7 +74,7 @@ func (e *Estimates) Run(ctx context.Context) {
 	}
 }
 
-// Current returns the latest estimates, or nil. It renews them first if the cluster has changed and simulations have time left.
+// Current returns the latest estimates. It renews them first if the cluster has changed and simulations have time left.
 func (e *Estimates) Current(ctx context.Context) *Starts {
 	if e == nil {
 		return nil
@@ -96,7 +97,7 @@ func (e *Estimates) Current(ctx context.Context) *Starts {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.latest
+	return cmp.Or(e.latest, &Starts{})
 }
 
 // renew runs in at most one goroutine at a time.

@@ -7,6 +7,7 @@ import (
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/kube/schedulerclient"
 )
 
@@ -23,10 +24,10 @@ func readStarts(ctx context.Context, c *apiclient.Cluster) schedulerclient.Start
 }
 
 // startOf returns the likely start of a job.
-func startOf(starts schedulerclient.Starts, j *workload.Job, pods []corev1.Pod) schedulerclient.Estimate {
+func startOf(starts schedulerclient.Starts, j *workload.Job, why cause.Code, pods []corev1.Pod) schedulerclient.Estimate {
 	names := make([]string, len(pods))
 	for i := range pods {
 		names[i] = pods[i].Name
 	}
-	return starts.Of(j.Object.GetNamespace(), j.Name(), names)
+	return starts.Of(j.Object.GetNamespace(), j.Name(), why, names)
 }

@@ -10,6 +10,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
 )
@@ -28,8 +29,11 @@ func TestAJobShowsTheLikelyStartOfItsOwnGang(t *testing.T) {
 	for i := range gangs {
 		starts.Add(&gangs[i])
 	}
-	row := jobRow(&j, new(j.Status(jobview.Observed{})), startOf(starts, &j, nil))
+	row := jobRow(&j, new(j.Status(jobview.Observed{})), startOf(starts, &j, cause.WaitingForTurn, nil))
 	if want := "; likely start " + output.LikelyStart(gangs[2].Start.Likely); !strings.HasSuffix(row.Cells[5], want) || row.Cells[5] == want {
 		t.Errorf("got %q, want a reason and %q", row.Cells[5], want)
+	}
+	if got := startOf(nil, &j, cause.WaitingForTurn, nil); got.WhyNone == "" {
+		t.Error("a job without an estimate has no reason")
 	}
 }

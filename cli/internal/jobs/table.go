@@ -46,7 +46,7 @@ func jobTable(ctx context.Context, c *apiclient.Cluster, withStarts bool) (*outp
 	for i := range jobs {
 		var start schedulerclient.Estimate
 		if withStarts && statuses[i].State == jobview.Queued {
-			start = startOf(starts(), &jobs[i], own[i])
+			start = startOf(starts(), &jobs[i], statuses[i].Cause, own[i])
 		}
 		l.Rows = append(l.Rows, jobRow(&jobs[i], &statuses[i], start))
 	}

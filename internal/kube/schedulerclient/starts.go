@@ -7,6 +7,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/visibility/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
 )
 
 // startsTimeout limits how long a list of jobs waits for the scheduler.
@@ -53,13 +54,17 @@ func (s Starts) Add(g *explainv1.Gang) {
 	}
 }
 
-// Of returns the first likely start among the gangs of a job. The job is given as KIND/NAME, with the names of its pods.
-func (s Starts) Of(namespace, job string, pods []string) (first Estimate) {
+// Of returns the first likely start among the gangs of a job. The job is given as KIND/NAME, with the cause of its wait and the
+// names of its pods.
+func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first Estimate) {
 	for _, c := range Candidates(job) {
 		first = sooner(first, s[gangName{namespace, strings.ToLower(c.Kind), c.Name}])
 	}
 	for _, pod := range pods {
 		first = sooner(first, s[gangName{namespace, "pod", pod}])
+	}
+	if first == (Estimate{}) && why == cause.WaitingForTurn { // The scheduler lists only the gangs that it has simulated.
+		first.WhyNone = "not among the jobs that are estimated so far"
 	}
 	return first
 }
