@@ -300,6 +300,9 @@ func TestOverrunningGangDelaysBookedStartAndIsPreempted(t *testing.T) {
 	if want := "1 job runs longer than expected: short"; s.Moved != want || s.At.Before(w.Now) {
 		t.Errorf("the booking is %+v, want it moved because %s", s, want)
 	}
+	if !slices.ContainsFunc(w.Machine.Records(), func(r core.Record) bool { return strings.Contains(r.Verdict.String(), "runtime has passed") }) {
+		t.Error("the late gang has no warning")
+	}
 	w.Pass(2 * time.Second)
 	w.Pass(2 * time.Second)
 	if len(evicted) != 3 || !strings.HasPrefix(evicted[0], "it ran longer than the 1h that it declared, and first is due to start") {

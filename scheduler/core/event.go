@@ -51,6 +51,8 @@ type Member struct {
 	NeverPreempts bool `json:"meek,omitempty"`
 	// ClaimProblem is the reason why kube-scheduler would reject an unbound pod for the state of a PersistentVolumeClaim.
 	ClaimProblem string `json:"claimProblem,omitempty"`
+	// AwaitsProvisioner is true if that problem ends when a provisioner has created the volume.
+	AwaitsProvisioner bool `json:"awaitsProvisioner,omitempty"`
 	// Starting is true for a driver that is not running yet, and so cannot have created the expected members.
 	Starting bool `json:"starting,omitempty"`
 	// Saved is the time of the gang's last checkpoint, as reported by this pod. It is zero if the pod reports no

@@ -177,6 +177,8 @@ type searches struct {
 	probed      Epoch
 	// claimProblem is set if a required member of a waiting gang has a ClaimProblem. Unlike a probe, it needs no turn.
 	claimProblem gang.Veto
+	// provisionedBy is the time until which that problem is an ordinary wait for a provisioner, or zero.
+	provisionedBy time.Time
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
 	// usedInVain is the queue's usage at the last search in which the share of a pool applied.

@@ -200,8 +200,10 @@ func (m *Machine) upsertMember(t Member) *member {
 		mem.Starting = false
 		m.restartDeadlines(g)
 	}
-	if mem.Priority != t.Priority || mem.NeverPreempts != t.NeverPreempts || mem.ClaimProblem != t.ClaimProblem {
-		mem.Priority, mem.NeverPreempts, mem.ClaimProblem = t.Priority, t.NeverPreempts, t.ClaimProblem
+	if mem.Priority != t.Priority || mem.NeverPreempts != t.NeverPreempts || mem.ClaimProblem != t.ClaimProblem ||
+		mem.AwaitsProvisioner != t.AwaitsProvisioner {
+		mem.Priority, mem.NeverPreempts = t.Priority, t.NeverPreempts
+		mem.ClaimProblem, mem.AwaitsProvisioner = t.ClaimProblem, t.AwaitsProvisioner
 		m.touch(g)
 	}
 	if g.phase == Started && m.book.ClaimedBy(mem.ID) != nil {

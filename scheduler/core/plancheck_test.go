@@ -510,3 +510,21 @@ func TestAMissingClaimIsNamedBeforeTheTurnOfItsGang(t *testing.T) {
 		}
 	}
 }
+
+func TestAVolumeThatIsBeingProvisionedNeedsNoActionAtFirst(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 4, 0)
+	s.submit(workload{name: "first", minimum: 1, replicas: 1, shape: cores(4)})
+	job := s.submit(workload{name: "job", minimum: 1, replicas: 1, shape: cores(1)})
+	published, _ := publishedVerdicts(s.World, job.id())
+	id := s.pods(job, false)[0]
+	s.Members[id].ClaimProblem, s.Members[id].AwaitsProvisioner = "unbound claims", true
+	s.SendPod(id)
+	for _, want := range []string{"are provisioned", "unbound claims"} {
+		s.run(3 * time.Minute)
+		wantLastSummary(t, *published, want)
+		if r, _ := s.Machine.Record(job.id()); r.Verdict.Cause().NeedsAction() != (want == "unbound claims") {
+			t.Errorf("%s has the cause %s", r.Verdict, r.Verdict.Cause())
+		}
+	}
+}

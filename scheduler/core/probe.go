@@ -103,8 +103,12 @@ func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {
 func (g *group) noteClaimProblem() {
 	var problem gang.Veto
 	members := g.need().members
+	g.provisionedBy = time.Time{}
 	if i := slices.IndexFunc(members, func(mem *member) bool { return mem.ClaimProblem != "" }); i >= 0 {
 		problem = gang.Veto{Check: "VolumeBinding", Pod: members[i].Name, Reason: members[i].ClaimProblem}
+		if members[i].AwaitsProvisioner {
+			g.provisionedBy = members[i].Created.Add(stuckClaims)
+		}
 	}
 	if problem != g.claimProblem { // An earlier probe may have failed for the same reason.
 		g.claimProblem, g.unplaceable, g.shown.next = problem, gang.Verdict{}, time.Time{}

@@ -73,6 +73,9 @@ func (m *Machine) record(g *group) Record {
 	r.Extra, r.WaitsForLent = m.extraOf(g, true), g.need().sum().HasLent()
 	if r.Verdict = m.withRuledOutNodes(g, r.Verdict); r.Verdict.Code == gang.Running && !r.NonPreemptible {
 		r.Verdict = r.Verdict.Add(m.queues.DescribeExcess(r.Queue, m.book.Charge(r.Gang))...)
+		if g.overruns && m.queues.Policy().Reclaims {
+			r.Verdict = r.Verdict.Add("Its runtime has passed, so it can be evicted for a waiting job.")
+		}
 		if w := g.nextWindow((*member).runs); w != nil {
 			r.Verdict, r.EvictingWindow = r.Verdict.Add("Unless it ends before, its pods are evicted because "+evictedFor(w)+"."), w.String()
 		}

@@ -21,8 +21,11 @@ func (g *group) awaitsClaims() bool {
 	return g.phase == Starting && g.preBinds && g.present[reserved] > 0 && !g.now.Before(g.launched.Add(slowClaims))
 }
 
-// watchClaims sets the alarm for the next change of claimsVerdict.
+// watchClaims sets the alarm for the next change of claimsVerdict or claimProblemVerdict.
 func watchClaims(m *Machine, g *group) {
+	if g.hasClaimProblem() && g.provisionedBy.After(m.now) {
+		m.explainAt(g, g.provisionedBy)
+	}
 	for _, after := range []time.Duration{slowClaims, stuckClaims} {
 		if at := g.launched.Add(after); g.phase == Starting && g.preBinds && at.After(m.now) {
 			m.explainAt(g, at)
@@ -41,5 +44,16 @@ func (g *group) claimsVerdict() gang.Verdict {
 	v.Veto.Check = "VolumeBinding"
 	v.Words.Summary = "can't start yet: the volumes or devices of pod " + pod + " are not ready after " + gang.Duration(stuckClaims)
 	v.Words.Fix = "Check the events of its claims, and whether their provisioner runs."
+	return v
+}
+
+// claimProblemVerdict returns the verdict of a gang for which hasClaimProblem is true.
+func (g *group) claimProblemVerdict(code gang.Code) gang.Verdict {
+	v := gang.Unplaceable(g.claimProblem, 0)
+	v.Words.Fix = "Each claim of pod " + v.Veto.Pod + " must exist, and have a storage class that can bind it."
+	if g.provisionedBy.After(g.now) {
+		v = gang.Verdict{Words: gang.Words{Summary: "waiting until the volumes of pod " + v.Veto.Pod + " are provisioned"}}
+	}
+	v.Code, v.Queue = code, g.queueName()
 	return v
 }

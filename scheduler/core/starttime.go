@@ -29,6 +29,8 @@ func (m *Machine) startOf(g *group) *Start {
 	switch b, gone := m.holds.Booking(g.decl.ID), m.victimsGoneBy(g); {
 	case g.phase != Waiting:
 		return nil
+	case g.hasClaimProblem():
+		return &Start{Unknown: "it waits for its volumes"}
 	case g.isUnplaceable():
 		return &Start{Unknown: "its constraints cannot be met"}
 	case !gone.IsZero(): // A notice is withdrawn if the fair shares no longer justify it.

@@ -251,10 +251,7 @@ func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
 func (m *Machine) reason(g *group) gang.Verdict {
 	code := g.verdictCode()
 	if g.hasClaimProblem() && (AwaitsTurn(code) || code == gang.Vetoed) {
-		v := gang.Unplaceable(g.claimProblem, 0)
-		v.Code, v.Queue = code, g.queueName()
-		v.Words.Fix = "Each claim of pod " + v.Veto.Pod + " must exist, and have a storage class that can bind it."
-		return v
+		return g.claimProblemVerdict(code)
 	}
 	if code == gang.AtLimit || code == gang.NeverInQueue {
 		if r := g.overCap(); r != nil {

@@ -401,7 +401,8 @@ func (c *collector) emitPod(p *pod) {
 	if e.Member != nil {
 		e.Member.Budgets, e.Member.Shape.Volumes, e.Member.FormerHome = c.budgetsOf(p), c.volumes.of(p.obj), home
 		e.Member.UnverifiedHome = home != "" && c.formerHomes[p.gang].unverified
-		e.Member.User, e.Member.ClaimProblem = c.userOf(p), c.volumes.claimProblem(p)
+		e.Member.User = c.userOf(p)
+		e.Member.ClaimProblem, e.Member.AwaitsProvisioner = c.volumes.claimProblem(p)
 		c.trackNotice(p, e.Member)
 		c.volumes.track(p)
 	}

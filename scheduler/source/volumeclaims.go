@@ -85,32 +85,37 @@ func (all volumes) hasMatch(claim *v1.PersistentVolumeClaim) bool {
 }
 
 func (c *collector) hasOtherClaimProblem(p *pod) bool {
-	return p.emitted.Member != nil && p.emitted.Member.ClaimProblem != c.volumes.claimProblem(p)
+	problem, awaitsProvisioner := c.volumes.claimProblem(p)
+	return p.emitted.Member != nil && (p.emitted.Member.ClaimProblem != problem || p.emitted.Member.AwaitsProvisioner != awaitsProvisioner)
 }
 
-// claimProblem returns the value of core.Member.ClaimProblem, in the plugin's words. It omits ephemeral volumes, whose claims follow
-// the pod.
-func (all volumes) claimProblem(p *pod) string {
+// claimProblem returns the values of core.Member.ClaimProblem, in the plugin's words, and of AwaitsProvisioner. It omits ephemeral volumes,
+// whose claims follow the pod.
+func (all volumes) claimProblem(p *pod) (problem string, awaitsProvisioner bool) {
+	const unbound = "pod has unbound immediate PersistentVolumeClaims"
 	if p.isBound() {
-		return ""
+		return "", false
 	}
 	for i := range p.obj.Spec.Volumes {
 		source := p.obj.Spec.Volumes[i].PersistentVolumeClaim
 		if source == nil {
 			continue
 		}
-		switch claim := all.claims[types.NamespacedName{Namespace: p.obj.Namespace, Name: source.ClaimName}]; {
+		claim := all.claims[types.NamespacedName{Namespace: p.obj.Namespace, Name: source.ClaimName}]
+		switch class, hasClass := all.classes[claim.class]; {
 		case !claim.exists:
-			return fmt.Sprintf("persistentvolumeclaim %q not found", source.ClaimName)
+			return fmt.Sprintf("persistentvolumeclaim %q not found", source.ClaimName), false
 		case claim.isLost:
-			return fmt.Sprintf("persistentvolumeclaim %q bound to non-existent persistentvolume", source.ClaimName)
+			return fmt.Sprintf("persistentvolumeclaim %q bound to non-existent persistentvolume", source.ClaimName), false
 		case claim.isDeleted:
-			return fmt.Sprintf("persistentvolumeclaim %q is being deleted", source.ClaimName)
-		case !claim.isBound && !all.classes[claim.class].delaysBinding:
-			return "pod has unbound immediate PersistentVolumeClaims"
-		case all.classes[claim.class].isStatic && !all.hasMatch(claim.unbound):
-			return fmt.Sprintf("no available persistent volume matches persistentvolumeclaim %q", source.ClaimName)
+			return fmt.Sprintf("persistentvolumeclaim %q is being deleted", source.ClaimName), false
+		case hasClass && !class.delaysBinding && !class.isStatic: // Another claim can have a lasting problem.
+			problem = unbound
+		case !claim.isBound && !class.delaysBinding:
+			return unbound, false
+		case class.isStatic && !all.hasMatch(claim.unbound):
+			return fmt.Sprintf("no available persistent volume matches persistentvolumeclaim %q", source.ClaimName), false
 		}
 	}
-	return ""
+	return problem, problem != ""
 }

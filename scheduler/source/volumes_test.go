@@ -60,6 +60,9 @@ func TestAMemberNamesTheProblemOfItsClaim(t *testing.T) {
 	}{
 		{func() {}, `"data" not found`},
 		{store, "unbound immediate"},
+		{func() {
+			v.setStorageClass(&storagev1.StorageClass{ObjectMeta: class.ObjectMeta, Provisioner: "nfs"}, true)
+		}, "provisioning"},
 		{func() { v.setStorageClass(class, true) }, ""},
 		{func() { v.setUnboundVolume(pv, true) }, ""},
 		{func() { class.Provisioner = "kubernetes.io/no-provisioner"; v.setStorageClass(class, true) }, "no available persistent volume"},
@@ -72,7 +75,12 @@ func TestAMemberNamesTheProblemOfItsClaim(t *testing.T) {
 		{func() { v.setVolumeClaim("team", "data", volumeClaim{}) }, "not found"},
 	} {
 		step.change()
-		if got := v.sync().pods["p"].Member.ClaimProblem; !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
+		member := v.sync().pods["p"].Member
+		got := member.ClaimProblem
+		if member.AwaitsProvisioner {
+			got = "provisioning"
+		}
+		if !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
 			t.Errorf("step %d: got %q, want %q", i, got, step.want)
 		}
 	}

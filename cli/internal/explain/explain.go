@@ -163,4 +163,5 @@ const explainLong = `Explain why a workload is waiting, cannot start or has fail
 
 NAME is a job, notebook, service or VM, or any other object that pods belong to, such as a PodGroup or a
 Deployment. If several objects have that name, add the kind: spark/pi, tf/train, job/train, vm/dev, deploy/web.
-For a schedule, the command also explains the latest run. For a running job, it warns of possible evictions.`
+For a schedule, the command also explains the latest run.
+For a running job, it warns of evictions by other queues, by windows and for an exceeded runtime.`
