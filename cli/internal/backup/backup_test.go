@@ -174,3 +174,23 @@ func TestARestoreNamesTheWindowsThatHaveNotEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestVersion1OfTheFormatIsRead(t *testing.T) {
+	var file bytes.Buffer
+	w := zip.NewWriter(&file)
+	entry, _ := w.Create("muster.json")
+	_, _ = entry.Write([]byte(`{"version": 1, "time": "2027-01-01T12:00:00Z", "volumes": null,
+		"objects": [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "nlp"}}],
+		"runtimes": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "muster-scheduler-runtimes"}}}`))
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.NewReader(bytes.NewReader(file.Bytes()), int64(file.Len()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, err := readIndex(archive)
+	if err != nil || x.Time.IsZero() || len(x.Objects) != 1 || x.Objects[0].GetName() != "nlp" || x.Runtimes == nil {
+		t.Errorf("got %+v and %v", x, err)
+	}
+}

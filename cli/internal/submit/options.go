@@ -26,10 +26,10 @@ type submitOptions struct {
 
 func (w *submitOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&w.after, "after", nil, "comma-separated names or IDs of jobs or schedules that must succeed first")
-	cmd.Flags().StringVar(&w.schedule, "schedule", "", `run a SparkApplication or a Job on this cron schedule, such as "0 2 * * *"`)
+	cmd.Flags().StringVar(&w.schedule, "schedule", "", `run the job on this cron schedule, such as "0 2 * * *"`)
 	cmd.Flags().StringVar(&w.timeZone, "time-zone", "", "time zone of --schedule, such as Europe/Paris (default: UTC)")
 	cmd.Flags().BoolVar(&w.replace, "replace", false, "update the schedule, or replace the finished job, that has the same name")
-	cmd.Flags().BoolVar(&w.update, "update", false, "like --replace, but also restart a running SparkApplication with the new settings")
+	cmd.Flags().BoolVar(&w.update, "update", false, "like --replace, but also restart a running Spark job with the new settings")
 	cmd.Flags().StringVar(&w.TimeLimit, "time-limit", "", "stop the job if it runs longer than this, such as 2h, 90m or 1d")
 	cmd.Flags().StringVar(&w.MaxWait, "max-wait", "", "cancel the job if it has not started within this time, such as 10m")
 	cmd.Flags().StringVar(&w.InfrastructureRetries, "infrastructure-retries", "",

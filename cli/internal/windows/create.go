@@ -196,7 +196,7 @@ func describeEmpty(terminal output.Terminal, all []outcome) []string {
 	if len(left) == 0 {
 		return []string{"The nodes are free."}
 	}
-	return append([]string{"The workloads of the queues have left, but the nodes are not empty yet:"}, terminal.Lines(tableOfOutcomes(left))...)
+	return append([]string{"The queues' workloads have left, but the nodes are not empty yet:"}, terminal.Lines(tableOfOutcomes(left))...)
 }
 
 // findEarlier returns the window that an earlier run of the same command has created, so that --wait can resume. It returns nil if
