@@ -53,7 +53,7 @@ A failed run is repeated only if --timeout is longer than before.`,
 	f := c.Flags()
 	f.StringSliceVar(&o.scenarios, "scenario", nil, "scenario name or name prefix; repeat or separate by commas (default: all scenarios "+
 		"with at most 2,000 pods)")
-	f.StringArrayVar(&o.traces, "trace", nil, `file or generated workload to run as a trace scenario, as for "waits"`)
+	f.StringArrayVar(&o.traces, "trace", nil, `file or generated workload to run as a trace scenario; repeat for several`)
 	o.reading.AddFlags(f)
 	f.StringSliceVar(&o.schedulers, "scheduler", nil, "scheduler; repeat or separate by commas (default: all whose binaries are available)")
 	f.IntVar(&o.rounds, "rounds", 3, "number of times that each scheduler runs each scenario")

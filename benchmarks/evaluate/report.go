@@ -149,8 +149,8 @@ func (r *report) addWorse(prefix string, groups ...group) {
 		for n, w := range g.Waits {
 			if w.IsMeanWorse || w.IsP95Worse {
 				before := g.Waits[n-1]
-				r.Worse = append(r.Worse, fmt.Sprintf("%s%s, from %s to %s: mean %s → %s, p95 %s → %s", prefix, g.Name, r.Series[n-1].Name,
-					r.Series[n].Name, formatWait(before.Mean), formatWait(w.Mean), formatWait(before.P95), formatWait(w.P95)))
+				r.Worse = append(r.Worse, fmt.Sprintf("%s%s, from %s to %s: mean %s, p95 %s", prefix, g.Name, r.Series[n-1].Name,
+					r.Series[n].Name, formatChange(before.Mean, w.Mean), formatChange(before.P95, w.P95)))
 			}
 		}
 	}

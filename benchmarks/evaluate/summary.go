@@ -154,8 +154,19 @@ func (u usage) in(s *series) utilization {
 }
 
 // formatWait formats a duration with two or three significant digits.
-func formatWait(d time.Duration) string {
-	unit, name := unitFor(d)
+func formatWait(d time.Duration) string { return formatLike(d, d) }
+
+// formatChange uses one unit for two waits, unless they differ widely.
+func formatChange(from, to time.Duration) string {
+	if longer := max(from, to); min(from, to) > longer/10 {
+		return formatLike(from, longer) + " → " + formatLike(to, longer)
+	}
+	return formatWait(from) + " → " + formatWait(to)
+}
+
+// formatLike formats a wait in the unit that suits another.
+func formatLike(d, other time.Duration) string {
+	unit, name := unitFor(other)
 	if value := float64(d) / float64(unit); value >= .05 && value < 10 {
 		return fmt.Sprintf("%.1f %s", value, name)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -53,7 +52,7 @@ The printed waits are accelerated like the jobs. To turn this off, use --speed 1
 			case options.ForecastGrace < 0:
 				return errors.New("--grace: must not be below 0")
 			}
-			workloads, err := loadWorkloads(traces, reading)
+			workloads, err := loadWorkloads(c.ErrOrStderr(), traces, reading)
 			if err != nil {
 				return err
 			}
@@ -99,7 +98,7 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 		fmt.Fprintf(w, "Jobs and waits are accelerated by a factor of %g. To turn this off, use --speed 1.\n", speed)
 	}
 	for _, workload := range workloads {
-		for _, note := range slices.Concat(workload.Notes(), adjustments(workload.Jobs, speed)) {
+		for _, note := range adjustments(workload.Jobs, speed) {
 			fmt.Fprintf(w, "%s: %s\n", workload.name, note)
 		}
 	}

@@ -43,7 +43,7 @@ prediction is the median wait of the last 20 jobs that had to wait.`,
 			if !slices.Contains([]Hint{Nothing, Model, Runtime}, Hint(declare)) {
 				return fmt.Errorf("--declare: must be %s, %s or %s", Nothing, Model, Runtime)
 			}
-			workloads, err := loadWorkloads(traces, reading)
+			workloads, err := loadWorkloads(c.ErrOrStderr(), traces, reading)
 			if err != nil {
 				return err
 			}
@@ -68,6 +68,9 @@ func writeEstimates(ctx context.Context, out, progress io.Writer, workloads []wo
 			}
 			fmt.Fprintf(progress, "replaying %s, window %d of %d\n", workload.name, i+1, len(replayed))
 			a.replay(jobs, nodes(jobs, 1), hint)
+		}
+		if len(a.waits) == 0 {
+			fmt.Fprintf(progress, "%s: no job waited after the warm-up, on %s nodes\n", workload.name, clusterSizes(replayed, 1))
 		}
 		fmt.Fprintf(w, "%s\t%d\t", workload.name, len(a.waits))
 		if n := len(a.errors); n > 0 {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"muster.sh/muster/benchmarks/trace"
 	"muster.sh/muster/scheduler/core"
 )
@@ -84,6 +86,22 @@ func TestClusterSizeIncludesRoundedGPUs(t *testing.T) {
 		// Twenty jobs with 28 GPUs for half a week need 35 nodes, which is 97 % of 36 nodes.
 		if got := nodes(slices.Repeat([]trace.Job{{GPUs: gpus, Runs: week / 2}}, 20), 1); got != 36 {
 			t.Errorf("jobs with %d GPUs get %d nodes, want 36", gpus, got)
+		}
+	}
+}
+
+func TestEveryCommandCountsSkippedRows(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "jobs.csv")
+	if err := os.WriteFile(path, []byte("arrival,gpus,duration\n0,1,60\n0,x,60\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range []*cobra.Command{NewCommand(), NewEstimatesCommand(), NewMaintenanceCommand()} {
+		out := &strings.Builder{}
+		command.SetOut(out)
+		command.SetErr(out)
+		command.SetArgs([]string{"--trace", path})
+		if err := command.Execute(); err != nil || !strings.Contains(out.String(), "skipped 1 row") {
+			t.Errorf("%s: got %q and error %v", command.Name(), out, err)
 		}
 	}
 }
