@@ -55,6 +55,8 @@ type Starts struct {
 	of      map[gang.ID]estimate.Estimate
 	at      time.Time
 	version uint64
+	// isOutdated is true if the next simulation is under way. The reasons for missing estimates may no longer hold.
+	isOutdated bool
 }
 
 // has reports whether the simulation covers a gang.
@@ -97,6 +99,9 @@ func (e *Estimates) Current(ctx context.Context) *Starts {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if e.latest != nil && e.renewed == renewed {
+		return &Starts{of: e.latest.of, at: e.latest.at, isOutdated: true}
+	}
 	return cmp.Or(e.latest, &Starts{})
 }
 
@@ -201,6 +206,8 @@ func (e *Estimates) suppose(ctx context.Context, id gang.ID, snapshot func(*core
 	}
 }
 
+const notEstimatedYet = "Muster has not estimated it yet; ask again in a moment"
+
 var whyMissing = map[estimate.Missing]string{
 	estimate.NoEnd:      "it waits for services, notebooks, VMs or windows that have no end",
 	estimate.NoRuntimes: fmt.Sprintf("Muster predicts undeclared runtimes only after %d jobs have ended", booking.MinBasis),
@@ -215,6 +222,8 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 	}
 	switch found, isSimulated := s.of[r.Gang]; {
 	case found.Missing == estimate.NoEnd && r.Verdict.Code == gang.InWindow: // The verdict is more exact.
+	case found.Missing == estimate.NoRuntimes && s.isOutdated:
+		start.WhyNoEstimate = notEstimatedYet
 	case found.Missing != "":
 		start.WhyNoEstimate = whyMissing[found.Missing]
 	case isSimulated && !found.Latest.Before(now.Add(-estimatesLife)): // An older estimate can belong to an earlier wait.
@@ -222,7 +231,7 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 	case !isSimulated && (r.Position > estimate.MaxWaiters || len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at)):
 		start.WhyNoEstimate = whyMissing[estimate.TooFarBack]
 	case r.Since.After(s.at) || r.Created.After(s.at):
-		start.WhyNoEstimate = "Muster has not estimated it yet; ask again in a moment"
+		start.WhyNoEstimate = notEstimatedYet
 	}
 }
 

@@ -92,3 +92,28 @@ func TestSimulationsKeepToTheirShareOfTheTime(t *testing.T) {
 		t.Errorf("%d simulations of a second each ran in %s", len(simulations), clock.Sub(began))
 	}
 }
+
+// blocked delays all queries until it is released.
+type blocked struct {
+	explain.Querier
+	release chan struct{}
+}
+
+func (b blocked) Query(ctx context.Context, f func(*core.Machine)) error {
+	<-b.release
+	return b.Querier.Query(ctx, f)
+}
+
+func TestASlowSimulationDoesNotRepeatAnOldReason(t *testing.T) {
+	w := coretest.Cluster(1, 2)
+	declare(w, "blue", "first", "", 2)
+	declare(w, "blue", "second", "", 2)
+	a := withEstimates(t, w)
+	listed(t, a)
+	release := make(chan struct{})
+	defer close(release)
+	a.Estimates.Querier, a.Estimates.Patience = blocked{a.Querier, release}, time.Nanosecond
+	if got := listed(t, a)[1].Start.WhyNoEstimate; !strings.Contains(got, "not estimated it yet") {
+		t.Errorf("got %q", got)
+	}
+}

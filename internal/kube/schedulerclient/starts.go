@@ -64,7 +64,7 @@ func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first 
 		first = sooner(first, s[gangName{namespace, "pod", pod}])
 	}
 	if first == (Estimate{}) && why == cause.WaitingForTurn { // The scheduler lists only the gangs that it has simulated.
-		first.WhyNone = "not among the jobs that are estimated so far"
+		first.WhyNone = "not estimated yet; ask again in a moment, unless 1,000 jobs are ahead"
 	}
 	return first
 }
