@@ -35,7 +35,7 @@ func TestEachJobOfALongBacklogHasALikelyStart(t *testing.T) {
 		starts := scheduler.Starts(ctx, "default") // The aggregated API can lag behind the cluster's start.
 		hours = nil
 		for i := range backlog {
-			if start := starts.Of("default", fmt.Sprintf("waits-%02d", i), nil).Likely; start != nil {
+			if start := starts.Of("default", fmt.Sprintf("waits-%02d", i), "", nil).Likely; start != nil {
 				hours = append(hours, int(time.Until(start.At).Round(time.Hour).Hours()))
 			}
 		}
