@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"slices"
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
@@ -57,15 +56,20 @@ func (t *Table) DefersTo(h *Hold, j *Job) bool {
 	return isDeferred || t.IsOvertaken(h) && t.cluster.Queues.IsWithinShare(j.Queue, j.Asks)
 }
 
-// IsOvertaken reports whether a gang is larger than its queue's whole fair share, and waits for a gang of another queue that has passed it.
+// IsOvertaken reports whether a gang is larger than its queue's whole fair share, and another queue has passed it on its nodes.
 // Other queues can do that forever, so a drain would only keep the share of the gang's own queue idle.
 func (t *Table) IsOvertaken(h *Hold) bool {
 	queues := t.cluster.Queues
 	if h.Promised || h.Entitled || h.Repairs || h.Class.IsQuota() || h.FirstSince.IsZero() || !queues.Backfills(h.Queue) {
 		return false
 	}
-	return queues.IsShared() && !h.Asks.Fits(queues.FairShare(h.Queue)) && slices.ContainsFunc(h.After, func(e booking.Ending) bool {
-		launched, _ := t.cluster.Launched(e.Gang)
-		return launched.After(h.FirstSince) && queues.ChargedTo(e.Gang) != h.Queue
-	})
+	if !queues.IsShared() || h.Asks.Fits(queues.FairShare(h.Queue)) {
+		return false
+	}
+	for id := range t.cluster.Book.GangsOn(h.On) {
+		if launched, _ := t.cluster.Launched(id); launched.After(h.FirstSince) && queues.ChargedTo(id) != h.Queue {
+			return true
+		}
+	}
+	return false
 }
