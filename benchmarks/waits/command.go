@@ -52,7 +52,7 @@ The printed waits are accelerated like the jobs. To turn this off, use --speed 1
 			case options.ForecastGrace < 0:
 				return errors.New("--grace: must not be below 0")
 			}
-			workloads, err := loadWorkloads(c.ErrOrStderr(), traces, reading)
+			workloads, err := loadWorkloads(c.OutOrStdout(), traces, reading)
 			if err != nil {
 				return err
 			}

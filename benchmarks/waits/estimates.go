@@ -43,7 +43,7 @@ prediction is the median wait of the last 20 jobs that had to wait.`,
 			if !slices.Contains([]Hint{Nothing, Model, Runtime}, Hint(declare)) {
 				return fmt.Errorf("--declare: must be %s, %s or %s", Nothing, Model, Runtime)
 			}
-			workloads, err := loadWorkloads(c.ErrOrStderr(), traces, reading)
+			workloads, err := loadWorkloads(c.OutOrStdout(), traces, reading)
 			if err != nil {
 				return err
 			}

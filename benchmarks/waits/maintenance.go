@@ -33,7 +33,7 @@ Draining evicts the jobs at the start. With a notice, jobs save their work in on
 		RunE: func(c *cobra.Command, _ []string) error {
 			out := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', tabwriter.AlignRight)
 			fmt.Fprintln(out, "trace\tnodes\tcordon\tdrain\twindow\tratio\twindow with notice\tratio\t")
-			workloads, err := loadWorkloads(c.ErrOrStderr(), traces, trace.Options{})
+			workloads, err := loadWorkloads(c.OutOrStdout(), traces, trace.Options{})
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package waits
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -98,7 +99,7 @@ func TestEveryCommandCountsSkippedRows(t *testing.T) {
 	for _, command := range []*cobra.Command{NewCommand(), NewEstimatesCommand(), NewMaintenanceCommand()} {
 		out := &strings.Builder{}
 		command.SetOut(out)
-		command.SetErr(out)
+		command.SetErr(io.Discard)
 		command.SetArgs([]string{"--trace", path})
 		if err := command.Execute(); err != nil || !strings.Contains(out.String(), "skipped 1 row") {
 			t.Errorf("%s: got %q and error %v", command.Name(), out, err)

@@ -55,21 +55,3 @@ func (t *Table) DefersTo(h *Hold, j *Job) bool {
 	isDeferred := h.DrainsFrom.After(t.cluster.Now()) && j.Priority >= h.Priority
 	return isDeferred || t.IsOvertaken(h) && t.cluster.Queues.IsWithinShare(j.Queue, j.Asks)
 }
-
-// IsOvertaken reports whether a gang is larger than its queue's whole fair share, and another queue has passed it on its nodes.
-// Other queues can do that forever, so a drain would only keep the share of the gang's own queue idle.
-func (t *Table) IsOvertaken(h *Hold) bool {
-	queues := t.cluster.Queues
-	if h.Promised || h.Entitled || h.Repairs || h.Class.IsQuota() || h.FirstSince.IsZero() || !queues.Backfills(h.Queue) {
-		return false
-	}
-	if !queues.IsShared() || h.Asks.Fits(queues.FairShare(h.Queue)) {
-		return false
-	}
-	for id := range t.cluster.Book.GangsOn(h.On) {
-		if launched, _ := t.cluster.Launched(id); launched.After(h.FirstSince) && queues.ChargedTo(id) != h.Queue {
-			return true
-		}
-	}
-	return false
-}

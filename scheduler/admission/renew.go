@@ -184,6 +184,9 @@ func (q *quota) sufficesBeside(ended []booking.Ending, at time.Time, c *Claim) b
 			future.WindowsEnded = at
 		}
 		for _, e := range more {
+			if q.limit != "" && !q.Counts(e.Gang) {
+				continue // A booking of nodes lists the ends of all queues.
+			}
 			gone[e.Gang] = true
 			if c != nil && !c.evicts[e.Gang].IsZero() {
 				gone[evicted+e.Gang] = true // The quota must not be freed twice.

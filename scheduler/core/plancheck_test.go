@@ -511,6 +511,24 @@ func TestAMissingClaimIsNamedBeforeTheTurnOfItsGang(t *testing.T) {
 	}
 }
 
+func TestAVolumeThatIsBeingProvisionedHidesNoMissingClaim(t *testing.T) {
+	for provisioned := range 2 {
+		s := newSteady(t.Fatalf)
+		s.nodes(1, 4, 0)
+		s.submit(workload{name: "first", minimum: 1, replicas: 1, shape: cores(4)})
+		job := s.submit(workload{name: "job", minimum: 2, replicas: 2, shape: cores(1)})
+		published, _ := publishedVerdicts(s.World, job.id())
+		for i, id := range s.pods(job, false) {
+			if s.Members[id].ClaimProblem = "not found"; i == provisioned {
+				s.Members[id].ClaimProblem, s.Members[id].AwaitsProvisioner = "unbound claims", true
+			}
+			s.SendPod(id)
+		}
+		s.run(time.Minute)
+		wantLastSummary(t, *published, "not found")
+	}
+}
+
 func TestAVolumeThatIsBeingProvisionedNeedsNoActionAtFirst(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(1, 4, 0)

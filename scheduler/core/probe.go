@@ -99,15 +99,17 @@ func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {
 	g.unplaceable = why
 }
 
-// noteClaimProblem records whether a waiting gang needs a claim that it cannot use.
+// noteClaimProblem records whether a waiting gang needs a claim that it cannot use. It records the problem that needs a user soonest.
 func (g *group) noteClaimProblem() {
 	var problem gang.Veto
-	members := g.need().members
 	g.provisionedBy = time.Time{}
-	if i := slices.IndexFunc(members, func(mem *member) bool { return mem.ClaimProblem != "" }); i >= 0 {
-		problem = gang.Veto{Check: "VolumeBinding", Pod: members[i].Name, Reason: members[i].ClaimProblem}
-		if members[i].AwaitsProvisioner {
-			g.provisionedBy = members[i].Created.Add(stuckClaims)
+	for _, mem := range g.need().members {
+		var by time.Time
+		if mem.AwaitsProvisioner {
+			by = mem.Created.Add(stuckClaims)
+		}
+		if mem.ClaimProblem != "" && (problem.Reason == "" || by.Before(g.provisionedBy)) {
+			problem, g.provisionedBy = gang.Veto{Check: "VolumeBinding", Pod: mem.Name, Reason: mem.ClaimProblem}, by
 		}
 	}
 	if problem != g.claimProblem { // An earlier probe may have failed for the same reason.

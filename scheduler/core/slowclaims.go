@@ -49,11 +49,12 @@ func (g *group) claimsVerdict() gang.Verdict {
 
 // claimProblemVerdict returns the verdict of a gang for which hasClaimProblem is true.
 func (g *group) claimProblemVerdict(code gang.Code) gang.Verdict {
+	if g.provisionedBy.After(g.now) {
+		summary := "waiting until the volumes of pod " + g.claimProblem.Pod + " are provisioned"
+		return gang.Verdict{Code: code, Queue: g.queueName(), Words: gang.Words{Summary: summary}}
+	}
 	v := gang.Unplaceable(g.claimProblem, 0)
 	v.Words.Fix = "Each claim of pod " + v.Veto.Pod + " must exist, and have a storage class that can bind it."
-	if g.provisionedBy.After(g.now) {
-		v = gang.Verdict{Words: gang.Words{Summary: "waiting until the volumes of pod " + v.Veto.Pod + " are provisioned"}}
-	}
 	v.Code, v.Queue = code, g.queueName()
 	return v
 }

@@ -173,7 +173,6 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
 			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")
 		}
-		v.Words.Evidence = m.queues.WithReservations(v.Words.Evidence, g.queueName(), lacks)
 		if windows := closedWindows(m, g, m.now); len(windows) > 0 && v.RuledOut[gang.NodeInWindow] == 0 {
 			v = v.Add(describeClosed(windows))
 		}

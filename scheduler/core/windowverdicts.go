@@ -32,12 +32,14 @@ func closedWindows(m *Machine, g *group, at time.Time) (closed []*window.Window)
 
 // withWindows names the windows that have ruled out nodes in a verdict.
 func withWindows(m *Machine, g *group, v gang.Verdict) gang.Verdict {
-	isAlsoLimited := (v.Code == gang.AtLimit || v.Code == gang.OverQuota) && !v.Unplaceable && needsClosedNodes(m, g)
-	if v.Code != gang.InWindow && v.RuledOut[gang.NodeInWindow] == 0 && !isAlsoLimited || g.hasClaimProblem() {
+	isNamed := v.Code == gang.InWindow || v.RuledOut[gang.NodeInWindow] > 0
+	isLimited := (v.Code == gang.AtLimit || v.Code == gang.OverQuota) && !v.Unplaceable
+	if !isNamed && !isLimited || g.hasClaimProblem() {
 		return v
 	}
 	closed := closedWindows(m, g, m.now)
-	if len(closed) == 0 {
+	isAlsoLimited := len(closed) > 0 && isLimited && needsClosedNodes(m, g)
+	if len(closed) == 0 || !isNamed && !isAlsoLimited {
 		return v
 	}
 	list := listWindows(closed)

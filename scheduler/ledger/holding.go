@@ -54,15 +54,28 @@ func (b *Book) Placeholders(id gang.ID) []SlotID {
 // GangsOn returns the gangs that have pods or slots on the given nodes.
 func (b *Book) GangsOn(nodes []string) map[gang.ID]bool {
 	gangs := map[gang.ID]bool{}
+	b.HasGangOn(nodes, func(id gang.ID) bool {
+		gangs[id] = true
+		return false
+	})
+	return gangs
+}
+
+// HasGangOn reports whether any of the gangs that GangsOn returns matches. It can test a gang several times.
+func (b *Book) HasGangOn(nodes []string, matches func(gang.ID) bool) bool {
 	for _, node := range nodes {
 		for id := range b.table.GangsOn(node) {
-			gangs[id] = true
+			if matches(id) {
+				return true
+			}
 		}
 		for _, s := range b.byNode[node] {
-			gangs[s.Gang] = true
+			if matches(s.Gang) {
+				return true
+			}
 		}
 	}
-	return gangs
+	return false
 }
 
 // file adds a slot to the indices.

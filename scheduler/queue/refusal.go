@@ -46,6 +46,9 @@ type Refusal struct {
 	avoidable bool
 	// doubled is true if Used can include both a preemptor and its victims.
 	doubled bool
+	// closed is the amount by which the reservations of other queues have lowered the cluster's Limit. If it is set, inUse is the part
+	// of Used that jobs use.
+	closed, inUse int64
 }
 
 // OfPart reports whether the refusal comes from the separate limit for expected or non-preemptible capacity. Such a
@@ -73,6 +76,9 @@ func (t *Tree) refusal(n *node, more Demand) *Refusal {
 	}
 	if r != nil {
 		r.doubled = t.countsTwice()
+	}
+	if r != nil && r.OfCluster() && len(t.reserved) > 0 {
+		r.closed, r.inUse = t.closedTo(n.Name).Get(r.Resource), min(t.root.used.All.Get(r.Resource), r.Limit)
 	}
 	if r != nil && more.Flexible {
 		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()

@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -91,22 +90,4 @@ func (t *Tree) supposeWindowsEnded(by time.Time) (restore func()) {
 func (t *Tree) GainsAtWindowEnd(r *Refusal) bool {
 	returns := func(closed ledger.Reserved) bool { return !closed.Until.IsZero() && closed.Free.Get(r.Resource) > 0 }
 	return r != nil && r.OfCluster() && !r.Never && (slices.ContainsFunc(t.inMaintenance, returns) || slices.ContainsFunc(t.reserved, returns))
-}
-
-// WithReservations corrects the evidence for a refusal of the whole cluster, if the reservations of other queues have lowered its limit.
-// The figures then add up to the capacity of the nodes.
-func (t *Tree) WithReservations(evidence []string, queue string, r *Refusal) []string {
-	closed := t.closedTo(queue).Get(r.Resource)
-	if closed == 0 || r.Never {
-		return evidence
-	}
-	used := min(t.root.used.All.Get(r.Resource), r.Limit)
-	text := fmt.Sprintf("Of the %s in the cluster, jobs use %s, windows reserve %s for other queues, and guarantees keep %s free.",
-		resource.Describe(r.Resource, r.Limit+closed), resource.Number(r.Resource, used), resource.Number(r.Resource, closed),
-		resource.Number(r.Resource, max(min(r.Used, r.Limit)-used, 0)))
-	evidence = slices.Clone(evidence)
-	if i := slices.Index(evidence, r.used()); i >= 0 {
-		return slices.Replace(evidence, i, i+1, text)
-	}
-	return append(evidence, text)
 }

@@ -85,6 +85,11 @@ func (r *Refusal) part() string {
 
 // used returns a sentence that states how much of the limit is in use.
 func (r *Refusal) used() string {
+	if r.closed > 0 {
+		return fmt.Sprintf("Of the %s in the cluster, jobs use %s, windows reserve %s for other queues, and guarantees keep %s free.",
+			resource.Describe(r.Resource, r.Limit+r.closed), resource.Number(r.Resource, r.inUse), resource.Number(r.Resource, r.closed),
+			resource.Number(r.Resource, max(min(r.Used, r.Limit)-r.inUse, 0)))
+	}
 	are, used := "are", r.Used
 	if r.OfCluster() || r.doubled {
 		used = min(used, r.Limit)

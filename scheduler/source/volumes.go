@@ -78,7 +78,7 @@ func (c *collector) setVolume(name string, v *boundVolume) {
 		c.volumes.byName[name], c.volumes.byClaim[v.claim] = v, v
 	}
 	c.emitAgainOf(c.volumes.waiting, func(p *pod) bool {
-		return !p.isBound() && p.emitted.Member != nil && !reflect.DeepEqual(p.emitted.Member.Shape.Volumes, c.volumes.of(p.obj))
+		return p.emitted.Member != nil && !reflect.DeepEqual(p.emitted.Member.Shape.Volumes, c.volumes.of(p.obj))
 	})
 }
 

@@ -189,8 +189,8 @@ func (r *creation) run(cmd *cobra.Command, c *apiclient.Caller, nodes []string) 
 	return show(cmd, describeEmpty(output.TerminalOf(cmd.OutOrStdout()), outcomes))
 }
 
-// describeEmpty reports that the workloads of the queues have left. Other pods are no failure: nearly every node has some, and the next
-// step of a maintenance, kubectl drain, evicts them.
+// describeEmpty reports that the workloads of the queues have left. Other pods do not fail the command, because nearly every node has
+// some, and the next step of a maintenance, kubectl drain, evicts them.
 func describeEmpty(terminal output.Terminal, all []outcome) []string {
 	left := slices.DeleteFunc(all, func(o outcome) bool { return o.Fate != fateOutside })
 	if len(left) == 0 {

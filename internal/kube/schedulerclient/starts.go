@@ -13,7 +13,7 @@ import (
 // startsTimeout limits how long a list of jobs waits for the scheduler.
 const startsTimeout = 3 * time.Second
 
-// Starts holds the likely starts of waiting gangs, under each name that can refer to them.
+// Starts holds the likely starts of waiting gangs, under each name that can refer to them. It is nil if the scheduler did not respond.
 type Starts map[gangName]Estimate
 
 // Estimate is a likely start, or the reason why there is none. Both can be empty.
@@ -33,7 +33,9 @@ func (c *Client) Starts(ctx context.Context, namespace string) Starts {
 	for next, more := "", true; more; more = next != "" {
 		request := c.rest.Get().NamespaceIfScoped(namespace, namespace != "").Resource("gangs")
 		var list v1alpha1.GangList
-		_ = once.send(ctx, request.Param("estimated", "true").Param("limit", "500").Param("continue", next), &list)
+		if once.send(ctx, request.Param("estimated", "true").Param("limit", "500").Param("continue", next), &list) != nil && next == "" {
+			return nil
+		}
 		for i := range list.Items {
 			starts.Add(&list.Items[i].Status)
 		}
@@ -63,8 +65,12 @@ func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first 
 	for _, pod := range pods {
 		first = sooner(first, s[gangName{namespace, "pod", pod}])
 	}
-	if first == (Estimate{}) && why == cause.WaitingForTurn { // The scheduler lists only the gangs that it has simulated.
-		first.WhyNone = "not estimated yet; ask again in a moment, unless 1,000 jobs are ahead"
+	switch {
+	case first != (Estimate{}) || why != cause.WaitingForTurn:
+	case s == nil:
+		first.WhyNone = "the scheduler did not respond"
+	default: // It lists only the gangs that it has simulated.
+		first.WhyNone = "the job is new, or too far back in the queue"
 	}
 	return first
 }
