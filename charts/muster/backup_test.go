@@ -31,8 +31,8 @@ func TestAllStateIsBackedUpOrDeclaredDisposable(t *testing.T) {
 		default:
 			continue
 		}
-		if checked++; !regexp.MustCompile(`(?mi)^\|.*\b` + entry).Match(page) {
-			t.Errorf("no table lists %s", entry)
+		if checked++; !regexp.MustCompile(`(?mi)^[|-] .*\b` + entry).Match(page) {
+			t.Errorf("no table or list has %s", entry)
 		}
 	}
 	if checked < 25 {

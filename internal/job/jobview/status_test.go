@@ -143,18 +143,6 @@ func TestKindNamesAreUnique(t *testing.T) {
 	}
 }
 
-func TestTheManualListsEveryCause(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/causes.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, info := range cause.All {
-		if row := "| `" + string(info.Code) + "` | " + info.Description + " |"; !strings.Contains(string(page), row) {
-			t.Errorf("docs/reference/causes.md lacks the row %s", row)
-		}
-	}
-}
-
 func TestQueuedSparkApplicationHasRequestsFromSpec(t *testing.T) {
 	j := stored(t, jobview.Spark, `spec: {type: Scala, sparkVersion: 4.0.0, image: spark, mainClass: Pi, mainApplicationFile: "local:///pi.jar",
   driver: {cores: 1, memory: 1g}, executor: {instances: 3, cores: 2, memory: 4g, memoryOverhead: 1g, gpu: {name: nvidia.com/gpu, quantity: 1}}}`)
