@@ -108,7 +108,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 		if l.Elastic = other.hasElastic(); grows && (l.Queue == e.Queue || !l.Elastic && !other.decl.SinglePod) {
 			return false
 		}
-		return !rights.RulesOut(l)
+		return !rights.Spares(l)
 	}
 	h := m.holds.Of(g.decl.ID)
 	isCandidate := func(other *group) bool {
@@ -118,7 +118,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 		return other != g && other.isStable() && mayHelp(other) && mayLose(other)
 	}
 	total := m.book.ForGangs()
-	for v := range m.evictable(m.notRuledOut(g, rights), isCandidate) {
+	for v := range m.evictable(m.notRuledOut(g, rights.Spares), isCandidate) {
 		other := m.groups[v.ID]
 		q.NonPreemptible = q.NonPreemptible || v.NonPreemptible
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible && !unprotected || grows && !other.decl.SinglePod
@@ -164,12 +164,12 @@ func (g *group) protectTurn(v *preemption.Gang, claimant *group) bool {
 	return g.endsByItself() && g.turn.Promised && waited && v.Loss.Queue != claimant.queueName() && !v.Loss.Late
 }
 
-// notRuledOut yields at least the gangs that a gang's rights allow it to evict.
-func (m *Machine) notRuledOut(g *group, rights *preemption.ReclaimRights) iter.Seq[*group] {
+// notRuledOut yields at least the gangs whose loss to a gang is not ruled out.
+func (m *Machine) notRuledOut(g *group, rulesOut func(queue.Loss) bool) iter.Seq[*group] {
 	holds := m.holds.Of(g.decl.ID) != nil || g.wouldHold
 	return m.gangsIn(func(c cohort) bool {
 		late := holds && (c.backfilled || c.overruns)
-		return !rights.RulesOut(queue.Loss{Queue: c.charged, Priority: m.queues.Priority(c.queue, c.priority), Elastic: c.elastic, Late: late})
+		return !rulesOut(queue.Loss{Queue: c.charged, Priority: m.queues.Priority(c.queue, c.priority), Elastic: c.elastic, Late: late})
 	})
 }
 

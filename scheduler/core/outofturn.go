@@ -123,7 +123,7 @@ func (m *Machine) mightPreempt(g *group) bool {
 	if g.usesPools() {
 		claim.More = g.demand(g.need()).All
 	}
-	for range m.notRuledOut(g, preemption.NewReclaimRights(m.book, m.queues, claim, nil)) {
+	for range m.notRuledOut(g, preemption.NewReclaimRights(m.book, m.queues, claim, nil).RulesOut) {
 		return true
 	}
 	return false

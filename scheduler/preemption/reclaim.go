@@ -109,6 +109,9 @@ func (r *ReclaimRights) MayReplace(most resource.Vector) { r.rights.MayReplace(m
 // queue.ReclaimRights.
 func (r *ReclaimRights) RulesOut(l queue.Loss) bool { return r.rights.RulesOut(l) }
 
+// Spares is like RulesOut, and also covers the queues that exceed no share. See queue.ReclaimRights.Spares.
+func (r *ReclaimRights) Spares(l queue.Loss) bool { return r.rights.Spares(l) }
+
 // Reclaimable returns the Units of g (single pods or the whole gang) that the waiting gang may evict. The argument all
 // is the cluster's total capacity for gangs.
 func (r *ReclaimRights) Reclaimable(g *Gang, l *Limits, all resource.Vector) []Unit {

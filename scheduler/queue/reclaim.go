@@ -158,6 +158,18 @@ func (r *ReclaimRights) RulesOut(l Loss) bool {
 	return own.parent == nil || len(r.groundsAt(own, r.replaceable)) == 0
 }
 
+// Spares is like RulesOut, and also covers the queues that exceed no share. Confine and Widen can change the result.
+func (r *ReclaimRights) Spares(l Loss) bool {
+	from := r.tree.nodes[l.Queue]
+	if isSafe := r.RulesOut(l); isSafe || from == r.claimant || l.Late {
+		return isSafe
+	}
+	path, own := r.apart(from)
+	return !slices.ContainsFunc(r.groundsAt(own, r.replaceable), func(g ground) bool {
+		return !slices.ContainsFunc(path, func(n *node) bool { return n.branchOf(from).taken.Get(g.resource) <= r.keptBy(n, g) })
+	})
+}
+
 // AllReclaimable reports whether borrowed capacity can be reclaimed from every queue.
 func (t *Tree) AllReclaimable() bool {
 	for _, n := range t.nodes {
@@ -328,27 +340,36 @@ func (n *node) keepsBorrowed(leaf *node) bool {
 func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*node]resource.Vector) bool {
 	name := g.resource
 	return l.Of.Get(name) > 0 && (g.share != confinedShare || l.isExposed()) && !slices.ContainsFunc(path, func(n *node) bool {
-		share, taken := n.fair.Get(name), n.branchOf(path[0]).taken
-		switch g.share {
-		case staticShare:
-			share = n.entitled.Get(name)
-		case confinedShare:
-			share = max(r.confined[n].Get(name), n.namedAmount(name))
-		case guaranteeOnly:
-			share = n.guarantee().Get(name)
-		case otherFlavors:
-			if share = n.namedAmount(name); r.keepsFlavor(n, l, gone[n]) {
-				return true
-			}
-		case busyShare:
+		share, taken := r.keptBy(n, g), n.branchOf(path[0]).taken
+		if g.share == otherFlavors && r.keepsFlavor(n, l, gone[n]) {
+			return true
+		}
+		if g.share == busyShare {
 			fallsBelow := func(name string) bool {
-				return l.Of.Get(name) > 0 && taken.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
+				return l.Of.Get(name) > 0 && taken.Get(name)-gone[n].Get(name) < r.keptBy(n, ground{name, busyShare})
 			}
 			return fallsBelow(name) || slices.ContainsFunc(n.parent.contended, fallsBelow)
 		}
 		left := taken.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
 		return left <= share || (g.share == staticShare || g.share == confinedShare) && r.borrowsOnlyElsewhere(n, name, left, l)
 	})
+}
+
+// keptBy returns the amount that a ground leaves to a queue.
+func (r *ReclaimRights) keptBy(n *node, g ground) int64 {
+	switch g.share {
+	case staticShare:
+		return n.entitled.Get(g.resource)
+	case confinedShare:
+		return max(r.confined[n].Get(g.resource), n.namedAmount(g.resource))
+	case guaranteeOnly:
+		return n.guarantee().Get(g.resource)
+	case otherFlavors:
+		return n.namedAmount(g.resource)
+	case busyShare:
+		return max(r.busy[n].Get(g.resource), n.entitled.Get(g.resource))
+	}
+	return n.fair.Get(g.resource)
 }
 
 // apart returns the path from a queue up to, but excluding, the ancestor that it shares with the waiting gang's queue.

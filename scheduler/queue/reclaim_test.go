@@ -75,7 +75,7 @@ func TestReclaimRights(t *testing.T) {
 				t.Errorf("it may be taken: %t, want %t", got, c.want)
 			}
 			for _, l := range c.losses {
-				if l.Elastic = true; c.want && claim.RulesOut(l) {
+				if l.Elastic = true; c.want && (claim.RulesOut(l) || claim.Spares(l)) {
 					t.Errorf("%+v is ruled out, and may be taken", l)
 				}
 			}
