@@ -130,13 +130,15 @@ func (t *Table) Decide(j *Job) Decision {
 	case len(t.holds) == 0:
 		return placedOn(shares)
 	case !j.Preempts && t.ShareOwner(j) != "":
-		return Decision{Obstacle: HeldShare}
+		if j, shares = t.apartFromShareOwners(j); shares == nil {
+			return Decision{Obstacle: HeldShare}
+		}
 	}
 	outlasted := t.holds.withNodes().Where(func(h *Hold) bool {
 		return h.Found && h.Gang != j.Gang && !t.DefersTo(h, j) && (j.mayRisk(h) || !t.EndsBefore(j, h))
 	})
 	binding := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
-		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers))
+		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers)) && !t.passesAfterDrain(j, h)
 	})
 	d := t.placeBeside(j, shares, binding, outlasted)
 	for _, h := range binding {

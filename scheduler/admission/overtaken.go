@@ -1,6 +1,10 @@
 package admission
 
-import "muster.sh/muster/scheduler/gang"
+import (
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
 
 // IsOvertaken reports whether a gang is larger than its queue's whole fair share, and another queue has passed it on its nodes.
 // Other queues can do that forever, so a drain would only keep the share of the gang's own queue idle.
@@ -16,4 +20,20 @@ func (t *Table) IsOvertaken(h *Hold) bool {
 		launched, _ := t.cluster.Launched(id)
 		return launched.After(h.FirstSince) && queues.ChargedTo(id) != h.Queue
 	})
+}
+
+// passesAfterDrain reports whether a job of another queue would go before an overtaken gang once its nodes have drained, because
+// the job would then be within its static share. Keeping it waiting until then would only leave the nodes idle.
+func (t *Table) passesAfterDrain(j *Job, h *Hold) bool {
+	queues := t.cluster.Queues
+	if j.Queue == h.Queue || j.RunsForever || j.Grows || !t.IsOvertaken(h) || !t.Outranks(&Rank{Entry: queue.Entry{Queue: j.Queue}}, h) {
+		return false
+	}
+	var drained resource.Vector
+	for _, e := range h.After {
+		if queues.ChargedTo(e.Gang) == j.Queue {
+			drained = drained.Add(t.cluster.Book.Charge(e.Gang))
+		}
+	}
+	return queues.IsEntitled(j.Queue, j.Asks, drained)
 }

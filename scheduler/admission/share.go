@@ -5,6 +5,7 @@ import (
 
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
 )
 
 // Small gangs can keep their queue at its fair share forever. An earlier large gang would then always have to borrow, so it
@@ -45,15 +46,42 @@ func (t *Table) ForgetShares() { clear(t.unbooked) }
 // ShareOwner returns an earlier competing gang that needs the fair share that a job would use, or "".
 func (t *Table) ShareOwner(j *Job) gang.ID {
 	for i := range t.unbooked[j.Queue] {
-		first := &t.unbooked[j.Queue][i]
-		if first.Before(j.Entry) && first.Class.Overlaps(j.Class) && t.Booking(j.Gang) == nil && t.needsShare(first, j) {
+		if first := &t.unbooked[j.Queue][i]; t.needsShare(first, j) {
 			return first.Gang
 		}
 	}
 	return ""
 }
 
+// apartFromShareOwners confines a job to the nodes that no ShareOwner can use, and places it there if it can. A job that accepts more
+// nodes must not wait longer than one that selects only those.
+func (t *Table) apartFromShareOwners(j *Job) (confined *Job, shares []planner.Share) {
+	var wanted Class
+	for i := range t.unbooked[j.Queue] {
+		if first := &t.unbooked[j.Queue][i]; t.needsShare(first, j) {
+			wanted = wanted.Union(first.Class)
+		}
+	}
+	if wanted.Union(j.Class) == wanted {
+		return j, nil
+	}
+	isWanted := map[string]bool{}
+	for _, name := range wanted.Nodes(t.cluster.Book) {
+		isWanted[name] = true
+	}
+	confined = new(*j)
+	confined.Request = j.Request.Excluding(func(node string) bool { return isWanted[node] })
+	confined.Request.Unexplained = true
+	if shares, v := confined.Plan(t.cluster.Book, confined.Request); v.Code == "" {
+		return confined, shares
+	}
+	return j, nil
+}
+
 func (t *Table) needsShare(first *Claim, j *Job) bool {
+	if !first.Before(j.Entry) || !first.Class.Overlaps(j.Class) || t.Booking(j.Gang) != nil {
+		return false
+	}
 	queues := t.cluster.Queues
 	both := first.Asks
 	first.Asks.Each(func(name string, asked int64) { both = both.With(name, asked+j.Asks.Get(name)) })

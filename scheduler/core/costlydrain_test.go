@@ -91,3 +91,57 @@ func TestAGangThatCannotStartDoesNotKeepItsQueuesShareIdle(t *testing.T) {
 		}
 	}
 }
+
+// The other queue's backlog can use only the pool that the gang needs whole, and exceeds that queue's share.
+func TestNodesAreNotIdleForAGangThatOtherQueuesKeepPassing(t *testing.T) {
+	pool := []string{"n0", "n1", "n2", "n3", "n4", "n5"}
+	for _, isUndeclared := range []bool{true, false} {
+		random, s := rand.New(rand.NewPCG(1, 2)), newSteady(t.Fatalf)
+		s.nodes(8, 32, 8)
+		s.queues(queue.Spec{Name: "own", Weight: 1, Backfill: true}, queue.Spec{Name: "other", Weight: 1, Backfill: true})
+		var rivals []*workload
+		submit := func(nodes ...string) *workload {
+			w := onePod(fmt.Sprint("job", len(s.workloads)), "other", 8, time.Duration(600+random.IntN(600))*time.Second, nodes...)
+			w.undeclared = isUndeclared
+			return s.submit(w)
+		}
+		for range 60 {
+			rivals = append(rivals, submit(pool...))
+		}
+		large := s.submit(workload{name: "large", queue: "own", minimum: 6, replicas: 6, shape: onNodes(withGPUs(1, 8), pool...), runtime: time.Hour})
+		s.run(time.Hour)
+		if running := len(slices.DeleteFunc(slices.Clone(rivals), func(w *workload) bool { return s.running(w) == 0 })); running != len(pool) {
+			t.Fatalf("undeclared %t: %d jobs run on %d nodes\n%s", isUndeclared, running, len(pool), s.describe())
+		}
+		flexible := submit()
+		if s.run(time.Minute); s.running(flexible) == 0 {
+			t.Fatalf("undeclared %t: a job waits beside an idle pool\n%s", isUndeclared, s.describe())
+		}
+		s.run(4 * time.Hour)
+		last := slices.MaxFunc(rivals, func(a, b *workload) int { return a.started.Compare(b.started) }).started
+		if large.started.IsZero() || large.started.Sub(last) > 21*time.Minute {
+			t.Errorf("undeclared %t: the last job of the other queue started at %s, and the gang at %s", isUndeclared, last, large.started)
+		}
+	}
+}
+
+// A queue's first gang waits behind the booking of another queue, and needs its queue's whole share.
+func TestAJobLeavesItsShareOnlyOnTheNodesOfAnEarlierGang(t *testing.T) {
+	pool := []string{"n0", "n1", "n2", "n3"}
+	s := newSteady(t.Fatalf)
+	s.nodes(6, 32, 8)
+	s.queues(queue.Spec{Name: "own", Weight: 1, Backfill: true}, queue.Spec{Name: "other", Weight: 1, Backfill: true})
+	inPool := func(name, of string, pods int, runtime time.Duration) *workload {
+		return s.submit(workload{name: name, queue: of, minimum: pods, replicas: pods, shape: onNodes(withGPUs(1, 8), pool...), runtime: runtime})
+	}
+	inPool("running", "own", 2, time.Hour)
+	inPool("booked", "other", 3, time.Hour)
+	s.run(time.Minute)
+	inPool("first", "own", 3, time.Hour)
+	s.run(time.Minute)
+	flexible := s.submit(onePod("flexible", "own", 8, 5*time.Hour))
+	s.run(time.Minute)
+	if pods := s.pods(flexible, true); len(pods) != 1 || slices.Contains(pool, s.Bound[pods[0]]) {
+		t.Fatalf("the job does not run in the idle pool\n%s", s.describe())
+	}
+}

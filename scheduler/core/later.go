@@ -67,8 +67,8 @@ func describeOutlook(m *Machine, g *group, code gang.Code, start time.Time) []st
 func describeDeferredDrain(holds *admission.Table, id gang.ID) []string {
 	h := holds.Of(id)
 	if h != nil && holds.IsOvertaken(h) {
-		return []string{"It is larger than its queue's fair share, and other queues keep using theirs. Until they stop, later jobs of its " +
-			"queue can use that share."}
+		return []string{"It is larger than its queue's fair share, and other queues keep using theirs. Until they stop, later jobs " +
+			"can use its nodes."}
 	}
 	if h == nil || h.DrainsFrom.IsZero() {
 		return nil
