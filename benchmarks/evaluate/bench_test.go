@@ -25,12 +25,16 @@ func BenchmarkLargeSite(b *testing.B) {
 	if err := os.WriteFile("jobs.csv", text, 0o600); err != nil {
 		b.Fatal(err)
 	}
-	for b.Loop() {
-		c := NewCommand()
-		c.SetOut(io.Discard)
-		c.SetArgs([]string{"--jobs", "jobs.csv", "--nodes", "1000:cpu=64,memory=512Gi,gpu=8"})
-		if err := c.Execute(); err != nil {
-			b.Fatal(err)
-		}
+	for _, reclaim := range []string{"reclaim=false", "reclaim=true"} {
+		b.Run(reclaim, func(b *testing.B) {
+			for b.Loop() {
+				c := NewCommand()
+				c.SetOut(io.Discard)
+				c.SetArgs([]string{"--jobs", "jobs.csv", "--nodes", "1000:cpu=64,memory=512Gi,gpu=8", "--" + reclaim})
+				if err := c.Execute(); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }

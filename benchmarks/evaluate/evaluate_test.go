@@ -221,3 +221,9 @@ func TestMistakesThatWouldChangeTheResultAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestASmallRiseIsShownInPercent(t *testing.T) {
+	if got, want := formatChange(160*time.Minute, 177*time.Minute-time.Second), "2.7 h → 2.9 h (+11 %)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -60,7 +60,9 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 	}
 	skipped := 0
 	for _, c := range h.Skipped {
-		skipped += c.N
+		if c.Reason != trace.IsStep {
+			skipped += c.N
+		}
 	}
 	if skipped > len(h.Jobs) {
 		r.Extent += "; most rows were skipped: see the notes"

@@ -156,8 +156,11 @@ func (u usage) in(s *series) utilization {
 // formatWait formats a duration with two or three significant digits.
 func formatWait(d time.Duration) string { return formatLike(d, d) }
 
-// formatChange uses one unit for two waits, unless they differ widely.
+// formatChange uses one unit for two waits, unless they differ widely. It adds a small rise in percent, which rounding can hide.
 func formatChange(from, to time.Duration) string {
+	if isWorse(from, to) && to < 2*from {
+		return fmt.Sprintf("%s → %s (+%.0f %%)", formatLike(from, to), formatLike(to, to), 100*(to-from).Seconds()/from.Seconds())
+	}
 	if longer := max(from, to); min(from, to) > longer/10 {
 		return formatLike(from, longer) + " → " + formatLike(to, longer)
 	}

@@ -50,6 +50,9 @@ type History struct {
 	Unused []string
 }
 
+// IsStep is the reason for the rows of sacct that describe a part of a job, whose own row is read.
+const IsStep = "the row is a step of a job"
+
 // Count is the number of rows or jobs with the same reason.
 type Count struct {
 	Reason string

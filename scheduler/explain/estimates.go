@@ -230,7 +230,7 @@ func (s *Starts) addTo(start *v1.Start, r *core.Record, now time.Time) {
 		start.Likely = likelyOf(found, now, start.At)
 	case !isSimulated && (r.Position > estimate.MaxWaiters || len(s.of) == estimate.MaxWaiters && r.Created.Before(s.at)):
 		start.WhyNoEstimate = whyMissing[estimate.TooFarBack]
-	case r.Since.After(s.at) || r.Created.After(s.at):
+	case isSimulated || r.Since.After(s.at) || r.Created.After(s.at):
 		start.WhyNoEstimate = notEstimatedYet
 	}
 }
