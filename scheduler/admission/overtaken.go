@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -23,17 +22,16 @@ func (t *Table) IsOvertaken(h *Hold) bool {
 }
 
 // passesAfterDrain reports whether a job of another queue would go before an overtaken gang once its nodes have drained, because
-// the job would then be within its static share. Keeping it waiting until then would only leave the nodes idle.
+// the job would then be within its share. Keeping it waiting until then would only leave the nodes idle.
 func (t *Table) passesAfterDrain(j *Job, h *Hold) bool {
-	queues := t.cluster.Queues
-	if j.Queue == h.Queue || j.RunsForever || j.Grows || !t.IsOvertaken(h) || !t.Outranks(&Rank{Entry: queue.Entry{Queue: j.Queue}}, h) {
+	if j.Queue == h.Queue || j.RunsForever || j.Grows || !t.IsOvertaken(h) {
 		return false
 	}
-	var drained resource.Vector
+	queues, drained := t.cluster.Queues, j.standing()
 	for _, e := range h.After {
 		if queues.ChargedTo(e.Gang) == j.Queue {
-			drained = drained.Add(t.cluster.Book.Charge(e.Gang))
+			drained.Ignored = drained.Ignored.Add(t.cluster.Book.Charge(e.Gang))
 		}
 	}
-	return queues.IsEntitled(j.Queue, j.Asks, drained)
+	return queues.Precedence(drained, h.standing()) >= queue.PrecedesByShare
 }

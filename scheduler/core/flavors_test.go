@@ -390,3 +390,29 @@ func TestTheStartInAFlavorAgreesWithThePromise(t *testing.T) {
 		t.Errorf("the promise is %s, and the start in the only flavor is %s", r.Start.At, inA)
 	}
 }
+
+// A backlog keeps its queue's fair share, which exceeds its static share, with or without flavors that have no quotas.
+func TestAGangBeyondItsShareNeitherIdlesNodesNorIsEvictedAtOnce(t *testing.T) {
+	for _, flavors := range [][]string{{"h100", "h100", "a100", "a100"}, {"", "", "", ""}} {
+		s := newFleet(t, flavors...)
+		s.queues(queue.Spec{Name: "many", Weight: 3, Backfill: true}, queue.Spec{Name: "few", Weight: 1, Backfill: true})
+		submit := func(name string, runtime time.Duration) *workload {
+			w := onePod(name, "many", 2, runtime)
+			w.undeclared = true
+			return s.submit(w)
+		}
+		var small []*workload
+		for i := range 60 {
+			small = append(small, submit(fmt.Sprint("job", i), time.Duration(10+i%4*4)*time.Minute))
+		}
+		large := s.submit(workload{name: "large", queue: "few", minimum: 2, replicas: 2, shape: withGPUs(1, 4), runtime: time.Hour, undeclared: true})
+		s.run(time.Hour)
+		if running := len(slices.DeleteFunc(small, func(w *workload) bool { return s.running(w) == 0 })); running != 8 {
+			t.Errorf("flavors %q: %d jobs run, want 8", flavors, running)
+		}
+		s.run(2 * time.Hour)
+		if s.wantEvictions(0); large.started.IsZero() {
+			t.Errorf("flavors %q: the gang has not started after the backlog\n%s", flavors, s.describe())
+		}
+	}
+}

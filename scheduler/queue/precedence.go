@@ -13,6 +13,8 @@ type Standing struct {
 	Asks  resource.Vector
 	// Entitled makes the gang count as within its static share, regardless of the current usage.
 	Entitled bool
+	// Ignored is usage of the queue that does not count toward its shares.
+	Ignored resource.Vector
 }
 
 // Precedence is the right of one gang to go before another gang that has a booking.
