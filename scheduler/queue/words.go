@@ -165,11 +165,12 @@ func (t *Tree) DescribeExcess(queue string, charge resource.Vector) (sentences [
 	}
 	n.forShares(charge).Each(func(name string, _ int64) {
 		used, share := n.used.All.Get(name), "has a static share of "+resource.Describe(name, n.entitled.Get(name))
-		if used <= t.keptShare(n, name) || sentences != nil && !resource.IsGPU(name) {
+		kept := t.keptShare(n, name)
+		if used <= kept || sentences != nil && !resource.IsGPU(name) {
 			return
 		}
 		if used <= n.entitled.Get(name) {
-			share = "the static shares add up to more than the usable nodes have"
+			share = "keeps only " + resource.Number(name, kept) + " of its static share, because the shares exceed the usable nodes"
 		}
 		sentences = []string{fmt.Sprintf(
 			"Queue %s uses %s and %s, so this job can be evicted if other queues need theirs.", queue, resource.Describe(name, used), share)}

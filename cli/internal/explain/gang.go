@@ -207,7 +207,7 @@ func endingsText(s *explainv1.Start) string {
 	if len(names) == 0 {
 		return ""
 	}
-	if s.Likely != nil && s.Steps[0].At.After(s.Likely.Latest) { // For example, a window ends before these jobs.
+	if s.At.IsZero() && s.Likely != nil && s.Steps[0].At.After(s.Likely.Latest) { // For example, a window ends before these jobs.
 		return "other capacity, or else the pods of these jobs to end: " + strings.Join(names, ", ")
 	}
 	return "the pods of these jobs to end: " + strings.Join(names, ", ")

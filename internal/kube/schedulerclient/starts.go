@@ -66,11 +66,11 @@ func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first 
 		first = sooner(first, s[gangName{namespace, "pod", pod}])
 	}
 	switch {
-	case first != (Estimate{}) || why != cause.WaitingForTurn:
+	case first != (Estimate{}) || why != cause.WaitingForTurn && why != cause.InsufficientCapacity:
 	case s == nil:
 		first.WhyNone = "the scheduler did not respond"
 	default: // It lists only the gangs that it has simulated.
-		first.WhyNone = "the job is new, or too far back in the queue"
+		first.WhyNone = "the latest estimates do not cover this job"
 	}
 	return first
 }
