@@ -29,6 +29,7 @@ import (
 func TestEveryKindIsSavedOrDeclaredDisposable(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/backups.md")
 	_, disposable, _ := strings.Cut(string(page), "Do not restore")
+	disposable, _, _ = strings.Cut(disposable, "\n## ")
 	files, _ := filepath.Glob("../../../charts/muster/files/crds/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
