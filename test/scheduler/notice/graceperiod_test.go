@@ -95,7 +95,11 @@ func cancelledVictim(s *scenario, _, _ []*corev1.Pod) {
 	defer s.preempt("impatient")()
 	pods = s.awaitNotices(pods)
 	s.muster("cancel", "mnist")
-	s.requireEviction(pods, 30)
+	for _, pod := range pods { // After the first deletion, the scheduler may withdraw the other notices.
+		if grace := *s.awaitVersion(pod, isDeleted).DeletionGracePeriodSeconds; grace != 30 {
+			s.Errorf("pod %s has a grace period of %d s, want 30 s", pod.Name, grace)
+		}
+	}
 }
 
 // limitGracePeriods sets the label of the namespace to a JSON value.
