@@ -47,11 +47,7 @@ func (t *Table) meanRuntime(ends []booking.Ending) time.Duration {
 	return sum / max(count, 1)
 }
 
-// DefersTo reports whether a job may use the nodes of a hold because their drain has not begun, or is futile.
+// DefersTo reports whether a job may use the nodes of a hold because their drain has not begun.
 func (t *Table) DefersTo(h *Hold, j *Job) bool {
-	if j.RunsForever || j.Queue != h.Queue {
-		return false
-	}
-	isDeferred := h.DrainsFrom.After(t.cluster.Now()) && j.Priority >= h.Priority
-	return isDeferred || t.IsOvertaken(h) && t.cluster.Queues.IsWithinShare(j.Queue, j.Asks)
+	return !j.RunsForever && j.Queue == h.Queue && j.Priority >= h.Priority && h.DrainsFrom.After(t.cluster.Now())
 }

@@ -129,8 +129,9 @@ func (t *Table) Decide(j *Job) Decision {
 		return Decision{Obstacle: Capacity, Verdict: v}
 	case len(t.holds) == 0:
 		return placedOn(shares)
-	case !j.Preempts && t.ShareOwner(j) != "":
-		if j, shares = t.apartFromShareOwners(j); shares == nil {
+	}
+	if owners := t.ShareOwners(j); len(owners) > 0 {
+		if j, shares = t.apartFrom(owners, j); shares == nil {
 			return Decision{Obstacle: HeldShare}
 		}
 	}
@@ -138,7 +139,7 @@ func (t *Table) Decide(j *Job) Decision {
 		return h.Found && h.Gang != j.Gang && !t.DefersTo(h, j) && (j.mayRisk(h) || !t.EndsBefore(j, h))
 	})
 	binding := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
-		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers)) && !t.passesAfterDrain(j, h)
+		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers)) && !t.skipsFutileDrain(j, h)
 	})
 	d := t.placeBeside(j, shares, binding, outlasted)
 	for _, h := range binding {

@@ -24,7 +24,7 @@ func (t *Table) nodesFrom(h *Hold, at time.Time) time.Time {
 			continue
 		}
 		queues, used := t.cluster.Queues, t.cluster.Book.Charge(e.Gang)
-		if name := queues.ChargedTo(e.Gang); name == h.Queue || queues.IsEntitled(name, used, used) || !h.Asks.Fits(queues.FairShare(h.Queue)) {
+		if name := queues.ChargedTo(e.Gang); name == h.Queue || queues.IsEntitled(name, used, used) || t.exceedsFairShare(h) {
 			at = e.At
 		}
 	}

@@ -5,14 +5,14 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-// IsOvertaken reports whether a gang is larger than its queue's whole fair share, and another queue has passed it on its nodes.
+// IsOvertaken reports whether a gang exceeds its queue's whole fair share, and another queue has passed it on its nodes.
 // Other queues can do that forever, so a drain would only keep the share of the gang's own queue idle.
 func (t *Table) IsOvertaken(h *Hold) bool {
 	queues := t.cluster.Queues
 	if h.Promised || h.Entitled || h.Repairs || h.Class.IsQuota() || h.FirstSince.IsZero() || !queues.Backfills(h.Queue) {
 		return false
 	}
-	if !queues.IsShared() || h.Asks.Fits(queues.FairShare(h.Queue)) {
+	if !queues.IsShared() || !t.exceedsFairShare(h) {
 		return false
 	}
 	return t.cluster.Book.HasGangOn(h.On, func(id gang.ID) bool {
@@ -21,13 +21,23 @@ func (t *Table) IsOvertaken(h *Hold) bool {
 	})
 }
 
-// passesAfterDrain reports whether a job of another queue would go before an overtaken gang once its nodes have drained, because
-// the job would then be within its share. Keeping it waiting until then would only leave the nodes idle.
-func (t *Table) passesAfterDrain(j *Job, h *Hold) bool {
-	if j.Queue == h.Queue || j.RunsForever || j.Grows || !t.IsOvertaken(h) {
+func (t *Table) exceedsFairShare(h *Hold) bool {
+	return !h.Asks.Fits(t.cluster.Queues.FairShare(h.Queue, h.Asks))
+}
+
+// skipsFutileDrain reports whether a job may use the nodes of an overtaken gang. A job of the gang's queue must be within the share.
+// A job of another queue must be so once the nodes have drained: it would then go first, so its wait would only leave them idle.
+func (t *Table) skipsFutileDrain(j *Job, h *Hold) bool {
+	queues := t.cluster.Queues
+	switch {
+	case j.RunsForever || !t.IsOvertaken(h):
+		return false
+	case j.Queue == h.Queue:
+		return queues.IsWithinShare(j.Queue, j.Asks)
+	case j.Grows:
 		return false
 	}
-	queues, drained := t.cluster.Queues, j.standing()
+	drained := j.standing()
 	for _, e := range h.After {
 		if queues.ChargedTo(e.Gang) == j.Queue {
 			drained.Ignored = drained.Ignored.Add(t.cluster.Book.Charge(e.Gang))

@@ -43,24 +43,22 @@ func (t *Table) TurnOf(id gang.ID) Turn {
 // ForgetShares undoes all calls of AwaitShare.
 func (t *Table) ForgetShares() { clear(t.unbooked) }
 
-// ShareOwner returns an earlier competing gang that needs the fair share that a job would use, or "".
-func (t *Table) ShareOwner(j *Job) gang.ID {
+// ShareOwners returns the earlier competing gangs that need the fair share that a job would use. A job that preempts has none.
+func (t *Table) ShareOwners(j *Job) (owners []*Claim) {
 	for i := range t.unbooked[j.Queue] {
-		if first := &t.unbooked[j.Queue][i]; t.needsShare(first, j) {
-			return first.Gang
+		if first := &t.unbooked[j.Queue][i]; !j.Preempts && t.needsShare(first, j) {
+			owners = append(owners, first)
 		}
 	}
-	return ""
+	return owners
 }
 
-// apartFromShareOwners confines a job to the nodes that no ShareOwner can use, and places it there if it can. A job that accepts more
+// apartFrom confines a job to the nodes that none of its ShareOwners can use, and places it there if it can. A job that accepts more
 // nodes must not wait longer than one that selects only those.
-func (t *Table) apartFromShareOwners(j *Job) (confined *Job, shares []planner.Share) {
+func (t *Table) apartFrom(owners []*Claim, j *Job) (confined *Job, shares []planner.Share) {
 	var wanted Class
-	for i := range t.unbooked[j.Queue] {
-		if first := &t.unbooked[j.Queue][i]; t.needsShare(first, j) {
-			wanted = wanted.Union(first.Class)
-		}
+	for _, first := range owners {
+		wanted = wanted.Union(first.Class)
 	}
 	if wanted.Union(j.Class) == wanted {
 		return j, nil
@@ -85,7 +83,7 @@ func (t *Table) needsShare(first *Claim, j *Job) bool {
 	queues := t.cluster.Queues
 	both := first.Asks
 	first.Asks.Each(func(name string, asked int64) { both = both.With(name, asked+j.Asks.Get(name)) })
-	unused := queues.UnusedShare(j.Queue)
+	unused := queues.UnusedShare(j.Queue, first.Asks)
 	if both.Short(unused).Equal(first.Asks.Short(unused)) || !queues.Admits(first.Entry) || !queues.IsShared() {
 		return false
 	}

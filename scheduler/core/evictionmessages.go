@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
@@ -83,7 +84,7 @@ func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 	case own == other:
 		return fmt.Sprintf("preempted by %s, which is ahead in queue %s", name, own)
 	}
-	switch borrowed := m.queues.UnusedShare(other).Scale(-1).Positive(); {
+	switch borrowed := m.queues.UnusedShare(other, resource.Vector{}).Scale(-1).Positive(); {
 	case u.Loss.Confined && borrowed.IsZero():
 		return fmt.Sprintf("queue %s is reclaiming capacity for %s, by its share of these nodes", own, name)
 	case g.withGPUs > 0 && !borrowed.HasGPUs() && !borrowed.IsZero(): // Users of GPUs expect that only GPUs count.

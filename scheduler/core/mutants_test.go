@@ -310,7 +310,7 @@ var mutantsOfTurns = map[string]mutant{
 
 var mutantsOfGuarantees = map[string]mutant{
 	"TestRecreatedGangsDoNotKeepEvictingEachOther": {"a queue takes back capacity that was reclaimed from it", "../queue/branch.go",
-		"return more.Fits(share.Sub(b.taken))", "return true"},
+		"return more.Fits(b.fairFor(more).Sub(b.taken))", "return true"},
 	"TestWhatIfAgreesWithASubmission": {"a prediction ignores the rights that follow a failed search", "whatif.go",
 		"g.foundNoVictims = search.afterFailure", "g.foundNoVictims = false"},
 	"TestGuaranteeOfBackfill": {"copies of a request use up the backfill depth", "backfill.go",

@@ -67,7 +67,11 @@ func (g *group) isOwnLimit(lacks *queue.Refusal) bool {
 // mustLeaveShare reports whether a gang would reclaim the share that an earlier gang of its queue can still use.
 func (m *Machine) mustLeaveShare(g *group) bool {
 	n := g.need()
-	first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]
+	owners := m.holds.ShareOwners(m.jobOf(g, n, new(m.request(g, n))))
+	if len(owners) == 0 {
+		return false
+	}
+	first := m.groups[owners[0].Gang]
 	return first != nil && (!first.foundNoVictims || first.isBeyondShare())
 }
 

@@ -22,16 +22,17 @@ func (n *node) branchOf(leaf *node) branch {
 	return b
 }
 
-// isWithinFair reports whether a queue stays within its fair share if it gets the additional resources in more. A flavor without
-// shares of its own is open to the queue even if it has no demand there, because a gang adds demand to only one of its flavors.
-func (b branch) isWithinFair(more resource.Vector) bool {
-	share := b.fair
-	for _, a := range more.Extra {
-		if b.parent != nil && resource.HasFlavor(a.Name) && b.parent.isUndivided(a.Name) {
-			share = share.With(a.Name, max(share.Get(a.Name), b.entitled.Get(a.Name)))
-		}
+// without ignores some of the leaf's usage.
+func (b branch) without(ignored resource.Vector) branch {
+	if !ignored.IsZero() {
+		b.taken = b.taken.Sub(ignored)
 	}
-	return more.Fits(share.Sub(b.taken))
+	return b
+}
+
+// isWithinFair reports whether a queue stays within its fair share if it gets the additional resources in more.
+func (b branch) isWithinFair(more resource.Vector) bool {
+	return more.Fits(b.fairFor(more).Sub(b.taken))
 }
 
 // isEntitledTo is like isWithinFair, for the static share.

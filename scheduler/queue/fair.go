@@ -24,6 +24,18 @@ type division struct {
 	capped cappedDemand
 }
 
+// fairFor returns the fair share that a request is compared with. A flavor without shares of its own is open to the queue even if it
+// has no demand there, because a gang adds demand to only one of its flavors.
+func (n *node) fairFor(asks resource.Vector) resource.Vector {
+	share := n.fair
+	for _, a := range asks.Extra {
+		if n.parent != nil && resource.HasFlavor(a.Name) && n.parent.isUndivided(a.Name) {
+			share = share.With(a.Name, max(share.Get(a.Name), n.entitled.Get(a.Name)))
+		}
+	}
+	return share
+}
+
 type cappedDemand struct{ used, pending, excess, sum resource.Vector }
 
 // of returns the sum of the usage and of the pending demand without the excess.

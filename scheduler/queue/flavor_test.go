@@ -20,6 +20,9 @@ func TestAFlavorWithoutSharesDoesNotChangeARightToGoFirst(t *testing.T) {
 	tr.SetPending("backlog", "many", queue.Demand{All: gpusIn("a", 40)})
 	tr.SetPending("booked", "few", queue.Demand{All: gpusIn("b", 16)})
 	booked := queue.Standing{Queue: "few", Asks: gpusIn("b", 16)}
+	if asks := gpusIn("b", 4); !asks.Fits(tr.FairShare("many", asks)) || !asks.Fits(tr.UnusedShare("many", asks)) {
+		t.Errorf("the fair share is %v, which lacks the flavor without demand", tr.FairShare("many", asks))
+	}
 	// The static share is 19 GPUs, and the fair share 24.
 	for gpus, want := range map[int64]queue.Precedence{4: queue.PrecedesByShare, 12: queue.Ties} {
 		if got := tr.Precedence(queue.Standing{Queue: "many", Asks: gpusIn("b", gpus)}, booked); got != want {

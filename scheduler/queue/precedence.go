@@ -95,11 +95,8 @@ func (t *Tree) HasGuarantees() bool { return !t.root.idle.committed.IsZero() }
 // usage is ignored.
 func (t *Tree) IsEntitled(queue string, more, ignored resource.Vector) bool {
 	t.update()
-	if !ignored.IsZero() {
-		defer t.suppose([]account{{queue, Demand{All: ignored.Scale(-1)}}})()
-	}
 	for at := t.nodes[queue]; at != nil && at != t.root; at = at.parent {
-		if !at.branchOf(t.nodes[queue]).isEntitledTo(at.forShares(more)) {
+		if !at.branchOf(t.nodes[queue]).without(ignored).isEntitledTo(at.forShares(more)) {
 			return false
 		}
 	}
@@ -158,19 +155,19 @@ func (t *Tree) CommonLimit(queue string, d *Demand, other string, od *Demand) (h
 	return highest
 }
 
-// FairShare returns the fair share of a queue.
-func (t *Tree) FairShare(queue string) resource.Vector {
+// FairShare returns the fair share of a queue, in the flavors of a request.
+func (t *Tree) FairShare(queue string, asks resource.Vector) resource.Vector {
 	t.update()
 	t.divide()
 	if n := t.nodes[queue]; n != nil {
-		return n.fair
+		return n.fairFor(asks)
 	}
 	return resource.Vector{}
 }
 
-// UnusedShare returns a queue's fair share minus its usage. Borrowed resources are negative.
-func (t *Tree) UnusedShare(queue string) resource.Vector {
-	fair := t.FairShare(queue)
+// UnusedShare returns a queue's FairShare minus its usage. Borrowed resources are negative.
+func (t *Tree) UnusedShare(queue string, asks resource.Vector) resource.Vector {
+	fair := t.FairShare(queue, asks)
 	if n := t.nodes[queue]; n != nil {
 		return fair.Sub(n.used.All)
 	}

@@ -35,10 +35,7 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 }
 
 func (t *Tree) candidate(child, leaf *node, s Standing) candidate {
-	b := child.branchOf(leaf)
-	if !s.Ignored.IsZero() {
-		b.taken = b.taken.Sub(s.Ignored)
-	}
+	b := child.branchOf(leaf).without(s.Ignored)
 	c := candidate{child: child, leaf: leaf, entitled: s.Entitled || b.isEntitledTo(child.forShares(s.Asks))}
 	c.ignoresPast = c.entitled && (child.past == nil || b.isWithinCappedShare(s.Asks))
 	if spent := child.overBudget(leaf); spent != nil {

@@ -150,24 +150,25 @@ func (r *ReclaimRights) goneAfter(losses []Loss) map[*node]resource.Vector {
 // RulesOut reports whether all pods of a running gang are safe from the waiting gang, regardless of other evictions. l
 // gives the running gang's queue and priority, and l.Elastic is true if that gang has any optional members.
 func (r *ReclaimRights) RulesOut(l Loss) bool {
+	return r.lacksGround(l, func(*node, ground) bool { return true })
+}
+
+// Spares is like RulesOut, and also covers the queues that exceed no share. Confine and Widen can change the result.
+func (r *ReclaimRights) Spares(l Loss) bool {
+	return r.lacksGround(l, func(from *node, g ground) bool {
+		path, _ := r.apart(from)
+		return !slices.ContainsFunc(path, func(n *node) bool { return n.branchOf(from).taken.Get(g.resource) <= r.shareUnder(n, g) })
+	})
+}
+
+// lacksGround reports whether the waiting gang has no ground that applies to the queue of a running gang.
+func (r *ReclaimRights) lacksGround(l Loss, applies func(from *node, g ground) bool) bool {
 	from := r.tree.nodes[l.Queue]
 	if from == nil || from == r.claimant || l.Late {
 		return !r.allows(l, nil)
 	}
 	own := r.claimant.below(from)
-	return own.parent == nil || len(r.groundsAt(own, r.replaceable)) == 0
-}
-
-// Spares is like RulesOut, and also covers the queues that exceed no share. Confine and Widen can change the result.
-func (r *ReclaimRights) Spares(l Loss) bool {
-	from := r.tree.nodes[l.Queue]
-	if isSafe := r.RulesOut(l); isSafe || from == r.claimant || l.Late {
-		return isSafe
-	}
-	path, own := r.apart(from)
-	return !slices.ContainsFunc(r.groundsAt(own, r.replaceable), func(g ground) bool {
-		return !slices.ContainsFunc(path, func(n *node) bool { return n.branchOf(from).taken.Get(g.resource) <= r.keptBy(n, g) })
-	})
+	return own.parent == nil || !slices.ContainsFunc(r.groundsAt(own, r.replaceable), func(g ground) bool { return applies(from, g) })
 }
 
 // AllReclaimable reports whether borrowed capacity can be reclaimed from every queue.
@@ -340,13 +341,13 @@ func (n *node) keepsBorrowed(leaf *node) bool {
 func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*node]resource.Vector) bool {
 	name := g.resource
 	return l.Of.Get(name) > 0 && (g.share != confinedShare || l.isExposed()) && !slices.ContainsFunc(path, func(n *node) bool {
-		share, taken := r.keptBy(n, g), n.branchOf(path[0]).taken
+		share, taken := r.shareUnder(n, g), n.branchOf(path[0]).taken
 		if g.share == otherFlavors && r.keepsFlavor(n, l, gone[n]) {
 			return true
 		}
 		if g.share == busyShare {
 			fallsBelow := func(name string) bool {
-				return l.Of.Get(name) > 0 && taken.Get(name)-gone[n].Get(name) < r.keptBy(n, ground{name, busyShare})
+				return l.Of.Get(name) > 0 && taken.Get(name)-gone[n].Get(name) < r.shareUnder(n, ground{name, busyShare})
 			}
 			return fallsBelow(name) || slices.ContainsFunc(n.parent.contended, fallsBelow)
 		}
@@ -355,8 +356,8 @@ func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*nod
 	})
 }
 
-// keptBy returns the amount that a ground leaves to a queue.
-func (r *ReclaimRights) keptBy(n *node, g ground) int64 {
+// shareUnder returns the amount that a ground leaves to a queue.
+func (r *ReclaimRights) shareUnder(n *node, g ground) int64 {
 	switch g.share {
 	case staticShare:
 		return n.entitled.Get(g.resource)

@@ -70,7 +70,8 @@ func (t *Tree) refusal(n *node, more Demand) *Refusal {
 		t.reviewMaintenance(never, n, more)
 		return never
 	}
-	r := t.refusesNow(n, more)
+	total := t.totalFor(n)
+	r := n.refuses(more, total, (*node).now)
 	if r != nil && r.OfCluster() && t.fitsBesidePreemptions(n, more) {
 		return nil
 	}
@@ -78,7 +79,7 @@ func (t *Tree) refusal(n *node, more Demand) *Refusal {
 		r.doubled = t.countsTwice()
 	}
 	if r != nil && r.OfCluster() && len(t.reserved) > 0 {
-		r.closed, r.inUse = t.closedTo(n.Name).Get(r.Resource), min(t.root.used.All.Get(r.Resource), r.Limit)
+		r.closed, r.inUse = t.total.Get(r.Resource)-total.Get(r.Resource), min(t.root.used.All.Get(r.Resource), r.Limit)
 	}
 	if r != nil && more.Flexible {
 		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()

@@ -3,6 +3,7 @@ package queue
 import (
 	"slices"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -143,8 +144,10 @@ func (t *Turn) isStillRefused(n *node) bool {
 
 // needsTurn reports whether a refused gang of a queue might book nodes, or reclaim its quota from other queues.
 func (t *Turn) needsTurn(n *node, r *Refusal) bool {
-	return r.at != n && t.tree.IsBookable(r) &&
-		(r.OfCluster() || t.tree.policy.Reclaims && r.Asked <= t.tree.UnusedShare(n.Name).Get(r.Resource))
+	isWithinShare := func() bool {
+		return r.Asked <= t.tree.UnusedShare(n.Name, resource.Vector{}.With(r.Resource, r.Asked)).Get(r.Resource)
+	}
+	return r.at != n && t.tree.IsBookable(r) && (r.OfCluster() || t.tree.policy.Reclaims && isWithinShare())
 }
 
 // stillLacks reports whether a queue still has too little quota for every gang that it refused. A permanent refusal

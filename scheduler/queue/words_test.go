@@ -62,8 +62,10 @@ func TestExcessIsDescribedIfTheSharesExceedTheUsableCapacity(t *testing.T) {
 	tr := tree(queue.Spec{Name: "day", Deserved: limit(50)}, queue.Spec{Name: "night", Deserved: limit(50)})
 	tr.Charge("job", "night", whole(40))
 	for unusable, warns := range map[int64]bool{0: false, 20: false, 30: true} {
-		if tr.SetUnusable(cores(unusable)); (tr.DescribeExcess("night", cores(40)) != nil) != warns {
-			t.Errorf("without %d cores, got %q", unusable, tr.DescribeExcess("night", cores(40)))
+		tr.SetUnusable(cores(unusable))
+		got := strings.Join(tr.DescribeExcess("night", cores(40)), "")
+		if (got != "") != warns || warns && !strings.Contains(got, "keeps only 35 of its static share") {
+			t.Errorf("without %d cores, got %q", unusable, got)
 		}
 	}
 }
