@@ -227,3 +227,16 @@ func TestASmallRiseIsShownInPercent(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestTheStepsOfJobsDoNotCountAsMostRowsBeingSkipped(t *testing.T) {
+	const times, later = "|2030-01-01T00:00:00|2030-01-01T00:00:00|", "2030-01-01T01:00:00|cpu=1,node=1\n"
+	for rows, warns := range map[string]bool{
+		"1.batch" + times + later + "1.0" + times + later:      false,
+		"2" + times + "soon|cpu=1\n3" + times + "soon|cpu=1\n": true,
+	} {
+		text, _ := evaluate(t, map[string]string{"jobs.csv": "JobID|Submit|Start|End|AllocTRES\n1" + times + later + rows}, "--nodes 1:cpu=8")
+		if requireAll(t, text, "2 rows"); strings.Contains(text, "most rows were skipped") != warns {
+			t.Errorf("want a warning: %t, got %s", warns, text)
+		}
+	}
+}

@@ -58,11 +58,9 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 	if !h.Began.IsZero() {
 		r.Extent += " from " + h.Began.Format(time.DateOnly)
 	}
-	skipped := 0
+	skipped := -h.Steps
 	for _, c := range h.Skipped {
-		if c.Reason != trace.IsStep {
-			skipped += c.N
-		}
+		skipped += c.N
 	}
 	if skipped > len(h.Jobs) {
 		r.Extent += "; most rows were skipped: see the notes"

@@ -158,13 +158,14 @@ func formatWait(d time.Duration) string { return formatLike(d, d) }
 
 // formatChange uses one unit for two waits, unless they differ widely. It adds a small rise in percent, which rounding can hide.
 func formatChange(from, to time.Duration) string {
-	if isWorse(from, to) && to < 2*from {
-		return fmt.Sprintf("%s → %s (+%.0f %%)", formatLike(from, to), formatLike(to, to), 100*(to-from).Seconds()/from.Seconds())
-	}
+	likeFrom, likeTo, rise := from, to, ""
 	if longer := max(from, to); min(from, to) > longer/10 {
-		return formatLike(from, longer) + " → " + formatLike(to, longer)
+		likeFrom, likeTo = longer, longer
 	}
-	return formatWait(from) + " → " + formatWait(to)
+	if isWorse(from, to) && to < 2*from {
+		rise = fmt.Sprintf(" (+%.0f %%)", 100*(to-from).Seconds()/from.Seconds())
+	}
+	return formatLike(from, likeFrom) + " → " + formatLike(to, likeTo) + rise
 }
 
 // formatLike formats a wait in the unit that suits another.

@@ -202,7 +202,8 @@ func (r *reader) read(from row) (record, bool) {
 	case len(from.cells) > len(r.names) && !isBlank(from.cells[len(r.names):]):
 		r.skip("the row has more values than the header: quote values that contain the separator, or use another, such as |", "")
 	case strings.Contains(r.text(jobID), ".") && r.has(tres):
-		r.skip(IsStep, "")
+		r.history.Steps++
+		r.skip("the row is a step of a job", "")
 	}
 	next := record{Job: Job{Queue: r.text(queue), User: r.text(user), Model: r.text(application)}}
 	next.Partition = strings.ToLower(r.text(partition))

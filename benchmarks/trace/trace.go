@@ -46,12 +46,11 @@ type History struct {
 	IsCutOff bool
 	// Skipped counts the rows that gave no job, and Adjusted the jobs that differ from their rows.
 	Skipped, Adjusted Tally
+	// Steps counts the skipped rows of sacct that describe a part of a job, whose own row is read.
+	Steps int
 	// Unused lists the columns that were not read.
 	Unused []string
 }
-
-// IsStep is the reason for the rows of sacct that describe a part of a job, whose own row is read.
-const IsStep = "the row is a step of a job"
 
 // Count is the number of rows or jobs with the same reason.
 type Count struct {

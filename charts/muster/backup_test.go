@@ -4,6 +4,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,6 +15,7 @@ func TestAllStateIsBackedUpOrDeclaredDisposable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	state, _, _ := strings.Cut(string(page), "\n## Format")
 	_, objects := renderWorkloads(t, allComponents...)
 	_, definitions := renderWorkloads(t)
 	checked := 0
@@ -31,8 +33,8 @@ func TestAllStateIsBackedUpOrDeclaredDisposable(t *testing.T) {
 		default:
 			continue
 		}
-		if checked++; !regexp.MustCompile(`(?mi)^[|-] .*\b` + entry).Match(page) {
-			t.Errorf("no table or list has %s", entry)
+		if checked++; !regexp.MustCompile(`(?mi)^(\| [^|]*(\|[^|]*)?|- [^.\n]*)\b` + entry).MatchString(state) {
+			t.Errorf("neither the stored nor the disposable state has %s", entry)
 		}
 	}
 	if checked < 25 {

@@ -43,7 +43,7 @@ func TestEveryKindIsSavedOrDeclaredDisposable(t *testing.T) {
 			t.Fatal(err)
 		}
 		saved := slices.ContainsFunc(savedKinds, func(k savedKind) bool { return k.kind == crd.Spec.Names.Kind })
-		if saved == regexp.MustCompile(`(?mi)^- .*\b`+crd.Spec.Names.Plural).MatchString(disposable) {
+		if saved == regexp.MustCompile(`(?mi)^- [^.\n]*\b`+crd.Spec.Names.Plural+`\b`).MatchString(disposable) {
 			t.Errorf("%s: saved is %t, and the reference disagrees", crd.Spec.Names.Kind, saved)
 		}
 	}

@@ -174,5 +174,8 @@ func TestJobsThatEndAfterTheLikelyStartAreOnlyAnAlternative(t *testing.T) {
 		if got := endingsText(s); !strings.HasPrefix(got, want) {
 			t.Errorf("after %s: got %q", after, got)
 		}
+		if s.At = latest; !strings.HasPrefix(endingsText(s), "the pods of these jobs") {
+			t.Errorf("after %s, with a promise: got %q", after, endingsText(s))
+		}
 	}
 }

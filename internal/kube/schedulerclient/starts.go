@@ -13,7 +13,7 @@ import (
 // startsTimeout limits how long a list of jobs waits for the scheduler.
 const startsTimeout = 3 * time.Second
 
-// Starts holds the likely starts of waiting gangs, under each name that can refer to them. It is nil if the scheduler did not respond.
+// Starts holds the likely starts of waiting gangs, under each name that can refer to them. It is nil if the request failed.
 type Starts map[gangName]Estimate
 
 // Estimate is a likely start, or the reason why there is none. Both can be empty.
@@ -68,7 +68,7 @@ func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first 
 	switch {
 	case first != (Estimate{}) || why != cause.WaitingForTurn && why != cause.InsufficientCapacity:
 	case s == nil:
-		first.WhyNone = "the scheduler did not respond"
+		first.WhyNone = "the scheduler's estimates could not be read"
 	default: // It lists only the gangs that it has simulated.
 		first.WhyNone = "the latest estimates do not cover this job"
 	}
