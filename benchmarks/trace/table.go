@@ -24,6 +24,8 @@ type row struct {
 	cells []string
 	// isCutOff marks the end of a list whose later pages are missing. Such a row has no content.
 	isCutOff bool
+	// wasEvicted is true if the start was postponed by the time of evicted attempts.
+	wasEvicted bool
 }
 
 // maxTitleLines limits the lines above the header.
@@ -157,7 +159,8 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 					yield(row{}, errors.New(`a job lacks the field "created": use the responses of GET /v1/jobs`))
 					return
 				}
-				if !yield(row{place: fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name), cells: j.cells()}, nil) {
+				place := fmt.Sprintf("%.63s/%.63s", j.Namespace, j.Name)
+				if !yield(row{place: place, cells: j.cells(), wasEvicted: j.EvictedSeconds > 0}, nil) {
 					return
 				}
 			}
@@ -172,7 +175,7 @@ func apiRows(text []byte) iter.Seq2[row, error] {
 type apiJob struct {
 	ID, Namespace, Name, User, Application, EffectiveQueue, State string
 	Created, Eligible, Started, Finished, Deleted                 string
-	Pods, RequeuedSeconds                                         int
+	Pods, RequeuedSeconds, EvictedSeconds                         int
 	Requests, PeakRequests                                        map[string]string
 }
 
@@ -181,7 +184,8 @@ func (j *apiJob) cells() []string {
 	if at, err := time.Parse(time.RFC3339, start); j.State == "Queued" {
 		start = "" // After an eviction, its wait and its runtime are still unknown.
 	} else if err == nil {
-		start = at.Add(time.Duration(j.RequeuedSeconds) * time.Second).UTC().Format(time.RFC3339)
+		// A replay evicts jobs itself, and counts their lost attempts as waiting.
+		start = at.Add(time.Duration(j.RequeuedSeconds+j.EvictedSeconds) * time.Second).UTC().Format(time.RFC3339)
 	}
 	if len(j.PeakRequests) > 0 { // The number of pods at the peak is unknown.
 		j.Requests, j.Pods = j.PeakRequests, 0

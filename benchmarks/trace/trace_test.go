@@ -93,6 +93,14 @@ func TestAWaitAfterAnEvictionIsNoRuntime(t *testing.T) {
 	}
 }
 
+func TestAnEvictedAttemptIsNoRuntime(t *testing.T) {
+	h := read(t, `{"items":[{"requests":{"cpu":"1"},"created":"2030-01-31T08:00:00Z","started":"2030-01-31T08:01:00Z",
+		"finished":"2030-01-31T08:10:00Z","requeuedSeconds":300,"evictedSeconds":60}]}`, Options{})
+	if want := (Job{MilliCPU: 1000, Runs: 3 * time.Minute, Waited: 7 * time.Minute}); !slices.Equal(h.Jobs, []Job{want}) || len(h.Adjusted) != 1 {
+		t.Errorf("got %+v", h)
+	}
+}
+
 func TestTheOdditiesOfRealExportsAreRead(t *testing.T) {
 	// The clocks in New York repeat the hour from 1:00 on 3 November 2030.
 	h := read(t, `JobID|JobName|Account|Submit|Start|End|Timelimit|AllocTRES

@@ -41,8 +41,9 @@ type Job struct {
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The ID of the job that this job retries."`
 
 	RequeuedSeconds int `json:"requeuedSeconds,omitempty" doc:"How long the job was queued again after it had started, as after an eviction or between the tasks of an array. It omits the current wait, and waits before this server started."`
-	// requeuedAt is the beginning of the current wait after a start, or zero.
-	requeuedAt time.Time
+	EvictedSeconds  int `json:"evictedSeconds,omitempty" doc:"How long the job ran in attempts that an eviction ended before any of its pods had succeeded. It omits attempts that ended before this server started."`
+	// requeuedAt is the beginning of the current wait after a start, and restartedAt the end of the last such wait. Both can be zero.
+	requeuedAt, restartedAt time.Time
 
 	Eligible time.Time `json:"eligible,omitzero" doc:"The time at which the job was last resumed, or stopped waiting for other jobs. Omitted if that was before this server started."`
 	// isHeld is true while the job is suspended, or waits for other jobs.

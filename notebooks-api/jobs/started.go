@@ -1,8 +1,12 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
@@ -28,13 +32,20 @@ func (j *Job) noteStart(pods []jobview.PodStatus) {
 	}
 }
 
-// noteRequeue adds up the time for which a job is queued after its first start.
-func (j *Job) noteRequeue(now time.Time) {
+// noteRequeue adds up the time for which a job is queued after its first start, and the attempts that an eviction has ended. It counts
+// an attempt when the next one begins, because the operators store an eviction with a delay.
+func (j *Job) noteRequeue(now time.Time, last jobview.LastFailure, pods []jobview.PodStatus) {
 	switch waitsAgain := j.State == Queued && !j.Started.IsZero(); {
 	case waitsAgain && j.requeuedAt.IsZero():
 		j.requeuedAt = now
 	case !waitsAgain && !j.requeuedAt.IsZero():
-		j.RequeuedSeconds, j.requeuedAt = j.RequeuedSeconds+int(now.Sub(j.requeuedAt).Seconds()), time.Time{}
+		began := cmp.Or(j.restartedAt, j.Started)
+		hasResults := slices.ContainsFunc(pods, func(p jobview.PodStatus) bool { return p.Phase == corev1.PodSucceeded })
+		if last.Cause.IsEviction() && !last.At.Before(began) && !hasResults && !j.State.isStopped() {
+			j.EvictedSeconds += int(j.requeuedAt.Sub(began).Seconds())
+		}
+		j.RequeuedSeconds += int(now.Sub(j.requeuedAt).Seconds())
+		j.requeuedAt, j.restartedAt = time.Time{}, now.Truncate(time.Second)
 	}
 }
 
@@ -56,6 +67,7 @@ func (j *Job) inherit(earlier *Job) {
 	j.OOMKilled, j.PeakRequests, j.Eligible, j.isHeld = earlier.OOMKilled, earlier.PeakRequests, earlier.Eligible, earlier.isHeld
 	if resumed := earlier.State.isStopped() && !j.State.isStopped(); !resumed {
 		j.Started, j.RequeuedSeconds, j.requeuedAt = earlier.Started, earlier.RequeuedSeconds, earlier.requeuedAt
+		j.EvictedSeconds, j.restartedAt = earlier.EvictedSeconds, earlier.restartedAt
 	}
 }
 

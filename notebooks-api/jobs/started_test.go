@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/history"
 )
@@ -123,6 +124,32 @@ func TestTheWaitsAfterTheFirstStartAreAddedUp(t *testing.T) {
 			t.Errorf("the job was queued again for %d s, want 240", job.RequeuedSeconds)
 		}
 	})
+}
+
+func TestOnlyTheAttemptsThatAnEvictionEndedCountAsEvicted(t *testing.T) {
+	evictedAt := func(n int) jobview.LastFailure { return jobview.LastFailure{Cause: cause.Evicted, At: hour(n)} }
+	job := &Job{Started: hour(0)}
+	// Each attempt runs for two hours, and is followed by a wait of one hour.
+	for i, c := range []struct {
+		last      jobview.LastFailure
+		pod       corev1.PodPhase
+		next      State
+		wantHours int
+	}{
+		{evictedAt(2), corev1.PodRunning, Running, 2},
+		{evictedAt(2), corev1.PodRunning, Running, 2}, // This eviction ended the previous attempt.
+		{jobview.LastFailure{Cause: cause.ProgramFailed, At: hour(8)}, corev1.PodRunning, Running, 2},
+		{evictedAt(11), corev1.PodRunning, Running, 4},
+		{evictedAt(14), corev1.PodSucceeded, Running, 4},
+		{evictedAt(17), corev1.PodPending, Cancelled, 4},
+	} {
+		job.State = Queued
+		job.noteRequeue(hour(3*i+2), jobview.LastFailure{}, nil)
+		job.State = c.next
+		if job.noteRequeue(hour(3*i+3), c.last, []jobview.PodStatus{{Phase: c.pod}}); job.EvictedSeconds != c.wantHours*3600 {
+			t.Errorf("after attempt %d: got %d s, want %d h", i+1, job.EvictedSeconds, c.wantHours)
+		}
+	}
 }
 
 func TestTheRequestsOfASparkApplicationOutlastItsPods(t *testing.T) {

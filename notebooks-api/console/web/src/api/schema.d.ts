@@ -2705,6 +2705,11 @@ export interface components {
              */
             eligible?: string;
             /**
+             * Format: int64
+             * @description How long the job ran in attempts that an eviction ended before any of its pods had succeeded. It omits attempts that ended before this server started.
+             */
+            evictedSeconds?: number;
+            /**
              * Format: date-time
              * @description The time at which the job succeeded, failed or was cancelled, if known.
              */
