@@ -223,6 +223,9 @@ func TestMistakesThatWouldChangeTheResultAreRefused(t *testing.T) {
 }
 
 func TestASmallRiseIsShownInPercent(t *testing.T) {
+	if got, want := formatChange(46*time.Minute, 138*time.Minute), "46 min → 2.3 h (3.0 times)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 	if got, want := formatChange(160*time.Minute, 177*time.Minute-time.Second), "2.7 h → 2.9 h (+11 %)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

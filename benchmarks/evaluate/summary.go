@@ -154,27 +154,24 @@ func (u usage) in(s *series) utilization {
 }
 
 // formatWait formats a duration with two or three significant digits.
-func formatWait(d time.Duration) string { return formatLike(d, d) }
-
-// formatChange uses one unit for two waits, unless they differ widely. It adds a small rise in percent, which rounding can hide.
-func formatChange(from, to time.Duration) string {
-	likeFrom, likeTo, rise := from, to, ""
-	if longer := max(from, to); min(from, to) > longer/10 {
-		likeFrom, likeTo = longer, longer
-	}
-	if isWorse(from, to) && to < 2*from {
-		rise = fmt.Sprintf(" (+%.0f %%)", 100*(to-from).Seconds()/from.Seconds())
-	}
-	return formatLike(from, likeFrom) + " → " + formatLike(to, likeTo) + rise
-}
-
-// formatLike formats a wait in the unit that suits another.
-func formatLike(d, other time.Duration) string {
-	unit, name := unitFor(other)
+func formatWait(d time.Duration) string {
+	unit, name := unitFor(d)
 	if value := float64(d) / float64(unit); value >= .05 && value < 10 {
 		return fmt.Sprintf("%.1f %s", value, name)
 	}
 	return fmt.Sprintf("%d %s", d.Round(unit)/unit, name)
+}
+
+// formatChange marks a rise with its size, which rounding or different units can hide.
+func formatChange(from, to time.Duration) string {
+	change, ratio := formatWait(from)+" → "+formatWait(to), to.Seconds()/from.Seconds()
+	switch {
+	case !isWorse(from, to) || from < time.Second:
+		return change
+	case ratio < 2:
+		return fmt.Sprintf("%s (+%.0f %%)", change, 100*(ratio-1))
+	}
+	return fmt.Sprintf("%s (%.1f times)", change, ratio)
 }
 
 func unitFor(d time.Duration) (time.Duration, string) {

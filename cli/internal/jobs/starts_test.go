@@ -33,7 +33,10 @@ func TestAJobShowsTheLikelyStartOfItsOwnGang(t *testing.T) {
 	if want := "; likely start " + output.LikelyStart(gangs[2].Start.Likely); !strings.HasSuffix(row.Cells[5], want) || row.Cells[5] == want {
 		t.Errorf("got %q, want a reason and %q", row.Cells[5], want)
 	}
-	for want, none := range map[string]schedulerclient.Starts{"could not be read": nil, "do not cover": {}} {
+	if got := startOf(schedulerclient.Starts{}, &j, cause.Evicted, nil); !strings.Contains(got.WhyNone, "next pods") {
+		t.Errorf("a job that waits to retry has the reason %q", got.WhyNone)
+	}
+	for want, none := range map[string]schedulerclient.Starts{"could not be read": nil, "not estimated it yet": {}} {
 		if got := startOf(none, &j, cause.WaitingForTurn, nil); !strings.Contains(got.WhyNone, want) {
 			t.Errorf("got the reason %q, want %q", got.WhyNone, want)
 		}

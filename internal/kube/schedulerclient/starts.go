@@ -56,7 +56,7 @@ func (s Starts) Add(g *explainv1.Gang) {
 	}
 }
 
-// Of returns the first likely start among the gangs of a job. The job is given as KIND/NAME, with the cause of its wait and the
+// Of returns the first likely start among the gangs of a queued job. The job is given as KIND/NAME, with the cause of its wait and the
 // names of its pods.
 func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first Estimate) {
 	for _, c := range Candidates(job) {
@@ -66,11 +66,14 @@ func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first 
 		first = sooner(first, s[gangName{namespace, "pod", pod}])
 	}
 	switch {
-	case first != (Estimate{}) || why != cause.WaitingForTurn && why != cause.InsufficientCapacity:
+	case first != (Estimate{}):
+	case why.IsFailure():
+		first.WhyNone = "its next pods are not in the queue yet"
+	case why != cause.WaitingForTurn && why != cause.InsufficientCapacity && why != cause.OverQuota:
 	case s == nil:
 		first.WhyNone = "the scheduler's estimates could not be read"
 	default: // It lists only the gangs that it has simulated.
-		first.WhyNone = "the latest estimates do not cover this job"
+		first.WhyNone = "Muster has not estimated it yet"
 	}
 	return first
 }
