@@ -34,14 +34,14 @@ func (j *Job) noteStart(pods []jobview.PodStatus) {
 
 // noteRequeue adds up the time for which a job is queued after its first start, and the attempts that an eviction has ended. It counts
 // an attempt when the next one begins, because the operators store an eviction with a delay.
-func (j *Job) noteRequeue(now time.Time, last jobview.LastFailure, pods []jobview.PodStatus) {
+func (j *Job) noteRequeue(now, evictedAt time.Time, pods []jobview.PodStatus) {
 	switch waitsAgain := j.State == Queued && !j.Started.IsZero(); {
 	case waitsAgain && j.requeuedAt.IsZero():
 		j.requeuedAt = now
 	case !waitsAgain && !j.requeuedAt.IsZero():
 		began := cmp.Or(j.restartedAt, j.Started)
 		hasResults := slices.ContainsFunc(pods, func(p jobview.PodStatus) bool { return p.Phase == corev1.PodSucceeded })
-		if last.Cause.IsEviction() && !last.At.Before(began) && !hasResults && !j.State.isStopped() {
+		if !evictedAt.Before(began) && !hasResults && !j.State.isStopped() {
 			j.EvictedSeconds += int(j.requeuedAt.Sub(began).Seconds())
 		}
 		j.RequeuedSeconds += int(now.Sub(j.requeuedAt).Seconds())

@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/history"
 )
@@ -35,9 +34,8 @@ status: {startTime: "2030-01-01T00:00:00Z", conditions: [%s]}}`, startedJobID, v
 	return &x.get(startedJobID).job
 }
 
-// runPod adds a pod of the Job and deletes the pod again.
-func runPod(x *Index, created time.Time, state corev1.ContainerState) {
-	pod := &corev1.Pod{
+func newPod(created time.Time, state corev1.ContainerState) *corev1.Pod {
+	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "a", Name: "train-0", UID: types.UID("pod"), CreationTimestamp: metav1.NewTime(created),
 			Labels: map[string]string{jobview.BatchJob.Label: "train"},
@@ -45,6 +43,11 @@ func runPod(x *Index, created time.Time, state corev1.ContainerState) {
 		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}}},
 		Status: corev1.PodStatus{StartTime: new(metav1.NewTime(created)), ContainerStatuses: []corev1.ContainerStatus{{Name: "main", State: state}}},
 	}
+}
+
+// runPod adds a pod of the Job and deletes the pod again.
+func runPod(x *Index, created time.Time, state corev1.ContainerState) {
+	pod := newPod(created, state)
 	x.setPod(pod)
 	x.dropPod(pod)
 }
@@ -127,27 +130,43 @@ func TestTheWaitsAfterTheFirstStartAreAddedUp(t *testing.T) {
 }
 
 func TestOnlyTheAttemptsThatAnEvictionEndedCountAsEvicted(t *testing.T) {
-	evictedAt := func(n int) jobview.LastFailure { return jobview.LastFailure{Cause: cause.Evicted, At: hour(n)} }
-	job := &Job{Started: hour(0)}
-	// Each attempt runs for two hours, and is followed by a wait of one hour.
-	for i, c := range []struct {
-		last      jobview.LastFailure
-		pod       corev1.PodPhase
-		next      State
-		wantHours int
-	}{
-		{evictedAt(2), corev1.PodRunning, Running, 2},
-		{evictedAt(2), corev1.PodRunning, Running, 2}, // This eviction ended the previous attempt.
-		{jobview.LastFailure{Cause: cause.ProgramFailed, At: hour(8)}, corev1.PodRunning, Running, 2},
-		{evictedAt(11), corev1.PodRunning, Running, 4},
-		{evictedAt(14), corev1.PodSucceeded, Running, 4},
-		{evictedAt(17), corev1.PodPending, Cancelled, 4},
-	} {
-		job.State = Queued
-		job.noteRequeue(hour(3*i+2), jobview.LastFailure{}, nil)
-		job.State = c.next
-		if job.noteRequeue(hour(3*i+3), c.last, []jobview.PodStatus{{Phase: c.pod}}); job.EvictedSeconds != c.wantHours*3600 {
-			t.Errorf("after attempt %d: got %d s, want %d h", i+1, job.EvictedSeconds, c.wantHours)
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(hour(0))) // The clock is simulated.
+		x, version, evictedAt := NewIndex(), 0, -1
+		put := func(running int) *Job {
+			version++
+			failure := fmt.Sprintf(`{"job": %q, "cause": "Evicted", "at": %q}`, startedJobID, hour(evictedAt).Format(time.RFC3339))
+			x.put(jobview.BatchJob, parseObject(t, fmt.Sprintf(`{apiVersion: batch/v1, kind: Job, metadata: {namespace: a, name: train, uid: %s,
+resourceVersion: "%d", creationTimestamp: "2030-01-01T00:00:00Z", annotations: {muster.sh/last-failure: '%s'}},
+spec: {template: {metadata: {annotations: {muster.sh/gang-members: "1"}}}}, status: {active: %[4]d, ready: %[4]d}}`,
+				startedJobID, version, failure, running)))
+			return &x.get(startedJobID).job
+		}
+		put(0)
+		// Each attempt runs for two hours, and is followed by a wait of one hour. No eviction ends the second.
+		for i, c := range []struct{ evictedAt, hoursBefore int }{{2, 0}, {2, 2}, {8, 2}, {8, 4}} {
+			pod := newPod(hour(3*i), runningSince(3*i))
+			pod.Status.Phase = corev1.PodRunning
+			x.setPod(pod)
+			if job := put(1); job.State != Running {
+				t.Fatalf("the job is %s", job.State)
+			}
+			time.Sleep(2 * time.Hour)
+			x.dropPod(pod)
+			evictedAt = c.evictedAt
+			if job := put(0); job.EvictedSeconds != c.hoursBefore*3600 {
+				t.Errorf("before attempt %d: got %d s, want %d h", i+1, job.EvictedSeconds, c.hoursBefore)
+			}
+			time.Sleep(time.Hour)
+		}
+	})
+}
+
+func TestAnAttemptWithResultsOrWithoutASuccessorIsNotLost(t *testing.T) {
+	for next, phase := range map[State]corev1.PodPhase{Running: corev1.PodSucceeded, Cancelled: corev1.PodPending} {
+		job := &Job{State: next, Started: hour(0), requeuedAt: hour(2)}
+		if job.noteRequeue(hour(3), hour(2), []jobview.PodStatus{{Phase: phase}}); job.EvictedSeconds != 0 {
+			t.Errorf("%s with a pod that is %s: got %d s", next, phase, job.EvictedSeconds)
 		}
 	}
 }

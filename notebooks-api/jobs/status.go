@@ -65,7 +65,7 @@ func (x *Index) compute(r *record) {
 	r.job.noteOOMKills(s.Pods)
 	r.job.noteStart(s.Pods)
 	r.job.show(&s)
-	r.job.noteRequeue(time.Now(), jobview.StoredFailure(r.stored.Object), s.Pods)
+	r.job.noteRequeue(time.Now(), r.stored.EvictedAt(), s.Pods)
 	r.job.noteRelease(time.Now())
 	if r.kind.RunsSpark() { // The object does not state the requests.
 		r.job.notePeak(s.Requests)

@@ -17,6 +17,9 @@ func (j *Job) readEviction(o metav1.Object) {
 	}
 }
 
+// EvictedAt returns the time of the job's stored eviction, or zero.
+func (j *Job) EvictedAt() time.Time { return j.eviction.At }
+
 // isStoredEviction reports whether a pod that was lost at the given time is part of the job's stored eviction. The pods
 // of a gang are not evicted at exactly the same time.
 func (j *Job) isStoredEviction(at time.Time) bool {
