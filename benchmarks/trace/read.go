@@ -215,7 +215,7 @@ func (r *reader) read(from row) (record, bool) {
 	if r.problem.Reason != "" {
 		r.history.Skipped.Add(r.problem.Reason, from.place+r.problem.Example)
 	} else if from.wasEvicted {
-		r.history.Adjusted.Add("the job's evicted attempts count as waiting, which understates its runtime if it resumed from a checkpoint", from.place)
+		r.history.Adjusted.Add("evicted attempts count as waiting, even if the job resumed from a checkpoint", from.place)
 	} else if r.guessedMinutes {
 		r.history.Adjusted.Add("a duration such as 1:30 counts as minutes and seconds; for hours, write 1:30:00", from.place)
 	}
