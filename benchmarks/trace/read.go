@@ -212,11 +212,12 @@ func (r *reader) read(from row) (record, bool) {
 	if next.place = from.place; r.text(jobID) != "" {
 		next.key = r.text(jobID) + " " + r.text(submit) // Slurm reuses IDs.
 	}
-	if r.problem.Reason != "" {
+	switch {
+	case r.problem.Reason != "":
 		r.history.Skipped.Add(r.problem.Reason, from.place+r.problem.Example)
-	} else if from.wasEvicted {
+	case from.wasEvicted:
 		r.history.Adjusted.Add("evicted attempts count as waiting, even if the job resumed from a checkpoint", from.place)
-	} else if r.guessedMinutes {
+	case r.guessedMinutes:
 		r.history.Adjusted.Add("a duration such as 1:30 counts as minutes and seconds; for hours, write 1:30:00", from.place)
 	}
 	return next, r.problem.Reason == ""
