@@ -45,8 +45,11 @@ func (t *Table) ForgetShares() { clear(t.unbooked) }
 
 // ShareOwners returns the earlier competing gangs that need the fair share that a job would use. A job that preempts has none.
 func (t *Table) ShareOwners(j *Job) (owners []*Claim) {
+	if j.Preempts {
+		return nil
+	}
 	for i := range t.unbooked[j.Queue] {
-		if first := &t.unbooked[j.Queue][i]; !j.Preempts && t.needsShare(first, j) {
+		if first := &t.unbooked[j.Queue][i]; t.needsShare(first, j) {
 			owners = append(owners, first)
 		}
 	}

@@ -156,8 +156,12 @@ func (r *ReclaimRights) RulesOut(l Loss) bool {
 // Spares is like RulesOut, and also covers the queues that exceed no share. Confine and Widen can change the result.
 func (r *ReclaimRights) Spares(l Loss) bool {
 	return r.lacksGround(l, func(from *node, g ground) bool {
-		path, _ := r.apart(from)
-		return !slices.ContainsFunc(path, func(n *node) bool { return n.branchOf(from).taken.Get(g.resource) <= r.shareUnder(n, g) })
+		for n := from; n != nil && !n.isAbove(r.claimant); n = n.parent {
+			if n.branchOf(from).taken.Get(g.resource) <= r.shareUnder(n, g) {
+				return false
+			}
+		}
+		return true
 	})
 }
 

@@ -70,19 +70,14 @@ func (t *Tree) refusal(n *node, more Demand) *Refusal {
 		t.reviewMaintenance(never, n, more)
 		return never
 	}
-	total := t.totalFor(n)
-	r := n.refuses(more, total, (*node).now)
-	if r != nil && r.OfCluster() && t.fitsBesidePreemptions(n, more) {
+	r := t.refusesNow(n, more)
+	if r == nil || r.OfCluster() && t.fitsBesidePreemptions(n, more) {
 		return nil
 	}
-	if r != nil {
-		r.doubled = t.countsTwice()
-	}
-	if r != nil && r.OfCluster() && len(t.reserved) > 0 {
-		r.closed, r.inUse = t.total.Get(r.Resource)-total.Get(r.Resource), min(t.root.used.All.Get(r.Resource), r.Limit)
-	}
-	if r != nil && more.Flexible {
-		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()
+	r.doubled = t.countsTwice()
+	r.avoidable = more.Flexible && (resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory())
+	if r.OfCluster() && len(t.reserved) > 0 {
+		r.closed, r.inUse = t.total.Get(r.Resource)-t.totalFor(n).Get(r.Resource), min(t.root.used.All.Get(r.Resource), r.Limit)
 	}
 	return r
 }

@@ -145,7 +145,11 @@ func (t *Turn) isStillRefused(n *node) bool {
 // needsTurn reports whether a refused gang of a queue might book nodes, or reclaim its quota from other queues.
 func (t *Turn) needsTurn(n *node, r *Refusal) bool {
 	isWithinShare := func() bool {
-		return r.Asked <= t.tree.UnusedShare(n.Name, resource.Vector{}.With(r.Resource, r.Asked)).Get(r.Resource)
+		var flavor resource.Vector // Only a flavor changes the share, and most refusals need no allocation.
+		if resource.HasFlavor(r.Resource) {
+			flavor = flavor.With(r.Resource, r.Asked)
+		}
+		return r.Asked <= t.tree.UnusedShare(n.Name, flavor).Get(r.Resource)
 	}
 	return r.at != n && t.tree.IsBookable(r) && (r.OfCluster() || t.tree.policy.Reclaims && isWithinShare())
 }
