@@ -196,7 +196,7 @@ func readBatchJob(job *batchv1.Job) Job {
 	j.Paused, j.Indexes = ptr.Deref(job.Spec.Suspend, false), IndexesOf(job)
 	j.Started, j.Finished = timeOf(job.Status.StartTime), timeOf(job.Status.CompletionTime)
 	j.readEviction(job)
-	j.countsActivePods = job.Status.Active > 0
+	j.countsActivePods, j.awaitsRetry = job.Status.Active > 0, job.Status.Active == 0 && job.Status.Failed > 0
 	if ptr.Deref(job.Status.Ready, 0) > 0 {
 		j.State = "Running"
 	}

@@ -55,9 +55,8 @@ func (j *Job) withEviction(f Finding, seen *Observed) Finding {
 
 // withRecentEviction explains why a healthy, running job has new pods.
 func (j *Job) withRecentEviction(f Finding, seen *Observed) Finding {
-	stored := StoredFailure(j.Object)
-	if f != (Finding{}) || !stored.Cause.IsEviction() || stored.At.Before(j.Started) || seen.Now.Sub(stored.At) > recentRestart {
+	if f != (Finding{}) || !j.stored.Cause.IsEviction() || j.stored.At.Before(j.Started) || !j.stored.isRecent(seen.Now, recentRestart) {
 		return f
 	}
-	return Finding{Message: "running. Recently, " + stored.Message}
+	return Finding{Message: "running. Recently, " + j.stored.Message}
 }

@@ -20,11 +20,13 @@ func TestARunningJobShowsARecentGPUEviction(t *testing.T) {
 	job.Annotations, tf.Annotations = stored("GPUShareExceeded"), stored("Evicted")
 	job.Status.Ready = new(int32(1))
 	tf.Status.Conditions = []kubeflow.JobCondition{{Type: kubeflow.JobRunning, Status: corev1.ConditionTrue}}
-	for _, j := range []Job{BatchJob.Of(job), TensorFlow.Of(tf)} {
-		for minute, want := range map[int]bool{1: true, 11: false} {
-			s := j.Status(Observed{Now: time.Date(2030, 1, 1, 0, minute, 0, 0, time.UTC)})
-			if strings.Contains(s.Message, "GPU 0") != want {
-				t.Errorf("%s at minute %d: got %q", j.Kind.API, minute, s.Message)
+	evicted := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, whole := range []Job{BatchJob.Of(job), TensorFlow.Of(tf)} {
+		for form, j := range map[string]Job{"whole": whole, "compact": whole.Compact()} {
+			for now, want := range map[time.Time]bool{evicted.Add(time.Minute): true, evicted.Add(11 * time.Minute): false, {}: false} {
+				if s := j.Status(Observed{Now: now}); strings.Contains(s.Message, "GPU 0") != want {
+					t.Errorf("%s %s at %s: got %q", form, j.Kind.API, now, s.Message)
+				}
 			}
 		}
 	}
@@ -38,5 +40,22 @@ func TestAMissingDRADriverIsAnObstacle(t *testing.T) {
 	})
 	if got := seen.Obstacle(); !strings.Contains(got.Message, "is not registered") {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestACompactJobWaitsToRetryLikeAWholeOne(t *testing.T) {
+	now := time.Date(2030, 1, 1, 0, 1, 0, 0, time.UTC)
+	for stored, want := range map[string]string{
+		"": "waiting to retry: a pod has failed or was deleted",
+		`{"at":"2030-01-01T00:00:00Z","cause":"GPUShareExceeded","message":"GPU 0"}`: "waiting to retry: GPU 0",
+	} {
+		job := &batchv1.Job{Status: batchv1.JobStatus{Failed: 1}}
+		job.Annotations = map[string]string{bookkeeping.LastFailure: stored}
+		whole := BatchJob.Of(job)
+		for form, j := range map[string]Job{"whole": whole, "compact": whole.Compact()} {
+			if got := j.Status(Observed{Now: now}).Message; got != want {
+				t.Errorf("%s: got %q, want %q", form, got, want)
+			}
+		}
 	}
 }

@@ -73,9 +73,13 @@ type Job struct {
 	survivedLosses bool
 	// countsActivePods reports whether the object's status counts pods as active. The status lags behind the pods.
 	countsActivePods bool
+	// awaitsRetry reports whether the object's status counts failed pods, and no active ones.
+	awaitsRetry bool
 	// lastFailure explains a failure of pods that no longer exist. See LastFailure.
 	lastFailure Finding
-	idleGPUs    IdleGPUs
+	// stored is the pod failure in the object's annotations, which Compact drops.
+	stored   LastFailure
+	idleGPUs IdleGPUs
 	// groupQueue is the queue that the operator passes on to a coscheduling PodGroup.
 	groupQueue string
 	// creators holds the keys in Warnings for the objects that create the workload's pods. See nameKey.
@@ -110,14 +114,14 @@ func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
 // Of converts an object of the kind's Go type to a Job.
 func (k *Kind) Of(o client.Object) Job {
 	j := k.read(o)
-	j.Kind, j.Object, j.RunOf, j.idleGPUs = k, o, runOf(o), IdleGPUsOf(o)
+	j.Kind, j.Object, j.RunOf, j.idleGPUs, j.stored = k, o, runOf(o), IdleGPUsOf(o), StoredFailure(o)
 	j.requests = requestsOf(j.LabeledPodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.noteIgnoredFlavors()
 	j.noteUnconvertedShare()
 	j.waitForOthers()
 	if j.Cause == cause.PodsFailed && j.eviction.Cause == "" { // Job.evicted shows whether a Job's eviction was fatal.
-		j.lastFailure = fatalFailure(o, j.Finished)
+		j.lastFailure = j.stored.ifFatalAt(j.Finished)
 	}
 	j.failIfIncomplete()
 	text := j.Message

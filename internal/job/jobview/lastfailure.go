@@ -68,10 +68,14 @@ func StoredFailure(o metav1.Object) LastFailure {
 	return f
 }
 
-// fatalFailure returns the pod failure that is stored on a workload that failed at the given time, or the zero
-// Finding. It ignores a pod failure from much earlier, because that failure cannot have caused the workload to fail.
-func fatalFailure(o metav1.Object, failed time.Time) Finding {
-	f := StoredFailure(o)
+// isRecent reports whether f happened within a period before now. Without a time, as in a status that is cached, nothing is recent.
+func (f LastFailure) isRecent(now time.Time, period time.Duration) bool {
+	return !now.IsZero() && now.Sub(f.At) <= period
+}
+
+// ifFatalAt returns the finding for a workload that failed at the given time, or the zero Finding. A pod failure from much
+// earlier cannot have caused the workload to fail.
+func (f LastFailure) ifFatalAt(failed time.Time) Finding {
 	if f.Ignored || failed.Sub(f.At) > recentRestart {
 		return Finding{}
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -59,7 +58,7 @@ type Finding struct {
 	Message string
 }
 
-// Status computes the status of the workload. It is a pure function.
+// Status computes the status of the workload. It is a pure function, and reads only what Compact keeps.
 func (j *Job) Status(seen Observed) Status {
 	s := Status{State: j.Phase(), Queue: j.chargedQueue(&seen), Requests: j.requests, Pods: seen.withWarnings()}
 	s.Schedule, s.RunOf = j.Timing(seen.Now), j.RunOf
@@ -203,8 +202,8 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	if !slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
 		pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() })
 		evicted := !j.evicted.IsZero() && seen.Now.Sub(j.evicted) < maxReplacementDelay
-		switch stored := StoredFailure(j.Object); {
-		case stored.Cause == cause.GPUShareExceeded && seen.Now.Sub(stored.At) < maxReplacementDelay &&
+		switch stored := j.stored; {
+		case stored.Cause == cause.GPUShareExceeded && stored.isRecent(seen.Now, maxReplacementDelay) &&
 			(pod == nil || pod.since.Sub(stored.At) < consequenceWindow):
 			return Finding{stored.Cause, "waiting to retry: " + stored.Message}
 		case pod != nil && (!evicted || !pod.since.Before(j.evicted)):
@@ -220,7 +219,7 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	if pod := first(seen.Pods, func(p *PodStatus) bool { return p.Phase == Terminating && p.Cause.IsEviction() }); pod != nil {
 		return Finding{pod.Cause, "waiting for the evicted pod " + pod.Name + " to terminate"}
 	}
-	if job, isJob := j.Object.(*batchv1.Job); isJob && job.Status.Failed > 0 && job.Status.Active == 0 && j.Message == "" {
+	if j.awaitsRetry && j.Message == "" {
 		return Finding{cause.Starting, "waiting to retry: a pod has failed or was deleted"}
 	}
 	return Finding{cause.Starting, cmp.Or(j.Message, j.slowStart(seen))}
