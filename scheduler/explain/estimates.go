@@ -206,7 +206,7 @@ func (e *Estimates) suppose(ctx context.Context, id gang.ID, snapshot func(*core
 	}
 }
 
-const notEstimatedYet = "Muster has not estimated it yet; ask again in a moment"
+const notEstimatedYet = v1.NotEstimatedYet + "; ask again in a moment"
 
 var whyMissing = map[estimate.Missing]string{
 	estimate.NoEnd:      "it waits for services, notebooks, VMs or windows that have no end",

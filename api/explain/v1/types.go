@@ -263,6 +263,9 @@ type Start struct {
 	Members []PlannedMember `json:"members,omitempty"`
 }
 
+// NotEstimatedYet begins the reason for a gang that is newer than the latest estimates.
+const NotEstimatedYet = "Muster has not estimated it yet"
+
 // Likely is a likely start time, with a range that holds about 80 % of the actual starts.
 type Likely struct {
 	// At is the time that the start is as likely to precede as to follow.

@@ -73,7 +73,7 @@ func (s Starts) Of(namespace, job string, why cause.Code, pods []string) (first 
 	case s == nil:
 		first.WhyNone = "the scheduler's estimates could not be read"
 	default: // It lists only the gangs that it has simulated.
-		first.WhyNone = "Muster has not estimated it yet"
+		first.WhyNone = explainv1.NotEstimatedYet
 	}
 	return first
 }
