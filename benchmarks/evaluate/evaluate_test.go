@@ -222,7 +222,7 @@ func TestMistakesThatWouldChangeTheResultAreRefused(t *testing.T) {
 	}
 }
 
-func TestASmallRiseIsShownInPercent(t *testing.T) {
+func TestARiseIsShownInPercentOrAsAFactor(t *testing.T) {
 	if got, want := formatChange(46*time.Minute, 138*time.Minute), "46 min → 2.3 h (3.0 times)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
