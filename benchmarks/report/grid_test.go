@@ -151,7 +151,7 @@ func TestTraceReportsWaitsNextToDeclaredVariant(t *testing.T) {
 	g := New(results).Grids[0]
 	offered := fmt.Sprintf("%.0f %%", 100*results[0].Scenario.Offered())
 	want := []string{
-		"trace/e13805 on 10 nodes", "coscheduling", "1", offered, "4.0 s", "1.0 s", "9.0 s", "6.0 s", "8.0 s", "84 %", "151.0 s", "2.5", "6 of 7", "3.0 s",
+		"trace/e13805 on 10 nodes", "coscheduling", "1", offered, "4.0 s", "1.0 s", "9.0 s", "3.2 s", "6.0 s", "8.0 s", "84 %", "151.0 s", "2.5", "6 of 7", "3.0 s",
 		"4.0 s", "1.3",
 	}
 	if row := rowOf(t, g, "trace/e13805", "coscheduling"); !slices.Equal(row, want) {

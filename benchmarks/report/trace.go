@@ -8,16 +8,18 @@ import (
 	"muster.sh/muster/benchmarks/trial"
 )
 
-// replays returns the grid that compares schedulers on traces of real clusters.
+// replays returns the grid that compares schedulers on job traces.
 func replays(list []series) Grid {
 	g := Grid{
-		Title: "Traces of real clusters",
-		About: "Gangs replay six weeks of a cluster's training jobs, thousands of times faster, on nodes with eight GPUs each. " +
+		Title: "Job traces",
+		About: "Gangs replay the busiest period of a job trace within minutes, on nodes with eight GPUs each. " +
 			"A gang's wait lasts from the creation of its last pod until all of its pods are bound, or until the end of the run. " +
-			"Large gangs need several nodes. GPU utilization and demand are measured until the last gang arrives. " +
+			"Large gangs need several nodes, and small gangs fit on one. " +
+			"GPU utilization and demand are measured until the last gang arrives. " +
 			"In the trace-declared scenarios, gangs declare their runtime, and only schedulers that use the runtime take part.",
 		Heads: []string{
-			"scenario", "scheduler", "rounds", "GPUs asked for", "wait: mean", "p50", "p99", "of large gangs: mean", "p99", "GPUs used", "last end",
+			"scenario", "scheduler", "rounds", "GPUs asked for", "wait: mean", "p50", "p99",
+			"of small gangs: mean", "of large gangs: mean", "p99", "GPUs used", "last end",
 			"gang-seconds stranded", "finished gangs", "scheduler CPU", "mean: spread", "mean × Muster",
 		},
 	}
@@ -35,7 +37,7 @@ func replays(list []series) Grid {
 func (s series) replayRow(list []series) []string {
 	row := append(s.head(), fmt.Sprintf("%.0f %%", 100*s.scenario.Offered()))
 	if len(s.good) == 0 {
-		return append(row, "failed", "", "", "", "", "", "", "", "", "", "", "")
+		return append(row, "failed", "", "", "", "", "", "", "", "", "", "", "", "")
 	}
 	of := func(value func(*trial.Replay) float64) float64 {
 		return s.of(func(r trial.Result) float64 { return value(r.Replay) }).Median
@@ -43,7 +45,7 @@ func (s series) replayRow(list []series) []string {
 	seconds := func(value func(*trial.Replay) float64) string { return fmt.Sprintf("%.1f s", of(value)) }
 	row = append(row,
 		seconds(func(r *trial.Replay) float64 { return r.All.Mean }), seconds(func(r *trial.Replay) float64 { return r.All.P50 }),
-		seconds(func(r *trial.Replay) float64 { return r.All.P99 }),
+		seconds(func(r *trial.Replay) float64 { return r.All.P99 }), seconds((*trial.Replay).SmallMean),
 		seconds(func(r *trial.Replay) float64 { return r.Large.Mean }), seconds(func(r *trial.Replay) float64 { return r.Large.P99 }),
 		fmt.Sprintf("%.0f %%", 100*of(func(r *trial.Replay) float64 { return r.Utilisation })),
 		seconds(func(r *trial.Replay) float64 { return r.Makespan }),

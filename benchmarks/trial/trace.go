@@ -24,6 +24,15 @@ type Replay struct {
 	Makespan float64 `json:"makespan"`
 }
 
+// SmallMean returns the mean wait of the gangs that fit on one node, or 0 if there are none.
+func (r *Replay) SmallMean() float64 {
+	small := r.All.Gangs - r.Large.Gangs
+	if small == 0 {
+		return 0
+	}
+	return max(r.All.Mean*float64(r.All.Gangs)-r.Large.Mean*float64(r.Large.Gangs), 0) / float64(small)
+}
+
 // Waits summarizes the time from the creation of a gang's last pod until all its pods were bound, in seconds. A gang
 // that never started counts as waiting until the end of the run.
 type Waits struct {
