@@ -125,3 +125,17 @@ func TestAnyHistoryFillsATraceScenario(t *testing.T) {
 		}
 	}
 }
+
+func TestRareGangsNeedLessThanHalfOfTheCluster(t *testing.T) {
+	both, _, err := OfSource(Source{Name: "rare-gangs"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	largest := 0
+	for _, a := range both[0].Arrivals() {
+		largest = max(largest, a.Size*a.GPUs)
+	}
+	if gpus := both[0].Nodes * NodeGPUs; largest != 64 || gpus != 144 {
+		t.Errorf("the largest gang needs %d of %d GPUs", largest, gpus)
+	}
+}
