@@ -53,7 +53,7 @@ A failed run is repeated only if --timeout is longer than before.`,
 	f := c.Flags()
 	f.StringSliceVar(&o.scenarios, "scenario", nil, "scenario name or name prefix; repeat or separate by commas (default: all scenarios "+
 		"with at most 2,000 pods)")
-	f.StringArrayVar(&o.traces, "trace", nil, `file or generated workload to run as a trace scenario; repeat for several`)
+	f.StringSliceVar(&o.traces, "trace", nil, `traces for the trace scenarios, as for "waits" (default: the two production traces)`)
 	o.reading.AddFlags(f)
 	f.StringSliceVar(&o.schedulers, "scheduler", nil, "scheduler; repeat or separate by commas (default: all whose binaries are available)")
 	f.IntVar(&o.rounds, "rounds", 3, "number of times that each scheduler runs each scenario")
@@ -122,26 +122,22 @@ func (o *runOptions) chosenSchedulers() ([]contender.Contender, error) {
 }
 
 func (o *runOptions) chosenScenarios(out io.Writer) ([]scenario.Scenario, error) {
-	chosen := scenario.Small()
-	if len(o.scenarios)+len(o.traces) > 0 {
-		chosen = nil
-		for _, name := range o.scenarios {
-			named := scenariosNamed(name)
-			if len(named) == 0 {
-				return nil, fmt.Errorf("--scenario: no scenario begins with %q; muster-bench list names them", name)
-			}
-			chosen = append(chosen, named...)
-		}
+	all, chosen, err := o.offeredScenarios(out)
+	if err != nil {
+		return nil, err
 	}
-	for _, name := range o.traces {
-		both, notes, err := scenario.OfSource(scenario.Source{Name: name, Options: o.reading})
-		if err != nil {
-			return nil, fmt.Errorf("--trace: %w", err)
+	if len(o.scenarios) > 0 {
+		chosen = nil
+	}
+	for _, name := range o.scenarios {
+		named := scenariosNamed(name, all)
+		if len(named) == 0 {
+			return nil, fmt.Errorf("--scenario: no scenario begins with %q; muster-bench list names them", name)
 		}
-		for _, note := range notes {
-			fmt.Fprintf(out, "%s: %s\n", name, note)
-		}
-		chosen = append(chosen, both...)
+		chosen = append(chosen, named...)
+	}
+	if len(o.traces) > 0 && !slices.ContainsFunc(chosen, isTrace) {
+		return nil, errors.New("--trace: --scenario selects no trace; add trace to it, or trace/ for the variants without declared runtimes")
 	}
 	for i := range chosen {
 		if o.nodes > 0 {
@@ -157,13 +153,33 @@ func (o *runOptions) chosenScenarios(out io.Writer) ([]scenario.Scenario, error)
 	return chosen, nil
 }
 
+// offeredScenarios returns the scenarios that --scenario can select, and those that run without it. The traces of --trace replace the
+// production traces.
+func (o *runOptions) offeredScenarios(out io.Writer) (all, defaults []scenario.Scenario, err error) {
+	if len(o.traces) == 0 {
+		return scenario.All(), scenario.Small(), nil
+	}
+	for _, name := range o.traces {
+		both, notes, err := scenario.OfSource(scenario.Source{Name: name, Options: o.reading})
+		if err != nil {
+			return nil, nil, fmt.Errorf("--trace: %w", err)
+		}
+		for _, note := range notes {
+			fmt.Fprintf(out, "%s: %s\n", name, note)
+		}
+		defaults = append(defaults, both...)
+	}
+	return append(slices.DeleteFunc(scenario.All(), isTrace), defaults...), defaults, nil
+}
+
+func isTrace(s scenario.Scenario) bool { return s.Mode == scenario.Trace }
+
 // scenariosNamed returns the scenario with the given name, or else all scenarios whose name begins with it.
-func scenariosNamed(name string) []scenario.Scenario {
-	all := scenario.All()
+func scenariosNamed(name string, all []scenario.Scenario) []scenario.Scenario {
 	if i := slices.IndexFunc(all, func(s scenario.Scenario) bool { return s.Name == name }); i >= 0 {
 		return all[i : i+1]
 	}
-	return slices.DeleteFunc(all, func(s scenario.Scenario) bool { return !strings.HasPrefix(s.Name, name) })
+	return slices.DeleteFunc(slices.Clone(all), func(s scenario.Scenario) bool { return !strings.HasPrefix(s.Name, name) })
 }
 
 func (o *runOptions) run(ctx context.Context, out io.Writer) error {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster.sh/muster/benchmarks/contender"
+	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/benchmarks/trial"
 )
 
@@ -81,6 +82,7 @@ func TestInvalidFlagsFailBeforeRunning(t *testing.T) {
 		{[]string{"--scenario", "loop", "--scheduler", "floor"}, "none of the schedulers can run"},
 		{[]string{"--scheduler", "floor,volcano", "--volcano-dir", t.TempDir()}, "--volcano-dir must be a checkout"},
 		{[]string{"--kai-dir", t.TempDir()}, "--kai-dir must be a checkout"},
+		{[]string{"--trace", "rare-gangs,short-gangs", "--scenario", "contention"}, "--scenario selects no trace"},
 		{[]string{"--held", "-1"}, "--held: must not be below 0"},
 	} {
 		out := filepath.Join(t.TempDir(), "results")
@@ -145,8 +147,21 @@ func TestFailedRunIsRepeatedWithLongerTimeout(t *testing.T) {
 
 func TestFullNameSelectsOneScenario(t *testing.T) {
 	for name, want := range map[string]int{"loop/1000x20": 1, "loop/": 2} {
-		if got := scenariosNamed(name); len(got) != want {
+		if got := scenariosNamed(name, scenario.All()); len(got) != want {
 			t.Errorf("%s selects %v, want %d scenarios", name, got, want)
+		}
+	}
+}
+
+func TestScenarioSelectsAmongTheGivenTraces(t *testing.T) {
+	for selection, want := range map[string][]string{
+		"":                        {"trace/rare-gangs muster", "trace-declared/rare-gangs muster"},
+		"trace/":                  {"trace/rare-gangs muster"},
+		"contention/large trace-": {"contention/large muster", "trace-declared/rare-gangs muster"},
+	} {
+		o := runOptions{scenarios: strings.Fields(selection), traces: []string{"rare-gangs"}, schedulers: []string{"muster"}, rounds: 1}
+		if runs, err := o.runs(t.Output()); err != nil || !slices.Equal(names(runs), want) {
+			t.Errorf("%q selects %q, %v; want %q", selection, names(runs), err, want)
 		}
 	}
 }
