@@ -100,9 +100,10 @@ func TestAJobStartsOnNodesOfUnequalSize(t *testing.T) {
 func TestWhatAReplayIgnoresIsNamedInTheTerminal(t *testing.T) {
 	text, _ := evaluate(t, map[string]string{
 		"jobs.csv": "submit,duration,cpus,account\n0,600,8,ML_Lab\n0,600,8,ML_Lab\n",
-		"q.yaml":   queueWith("ml-lab", "capability: {cpu: 8, nvidia.com/gpu@a100: 4}"),
+		"q.yaml":   queueWith("ml-lab", "capability: {cpu: 8, nvidia.com/gpu@a100: 4, nvidia.com/gpus: 4}"),
 	}, "--nodes 2:cpu=8,gpu=1 --queues q.yaml")
-	requireAll(t, text, "Muster 5.0 min", "no job requests any", "the amounts of nvidia.com/gpu@a100")
+	requireAll(t, text, "Muster 5.0 min", "no job requests any", "the amounts of nvidia.com/gpu@a100",
+		"the amounts of nvidia.com/gpus in queue ml-lab, because no node has that resource")
 }
 
 func TestANodeCanBeInSeveralPartitions(t *testing.T) {
@@ -231,10 +232,11 @@ func TestARiseIsShownInPercentOrAsAFactor(t *testing.T) {
 	}
 }
 
-func TestTheStepsOfJobsDoNotCountAsMostRowsBeingSkipped(t *testing.T) {
+func TestTheStepsAndCopiesOfJobsDoNotCountAsMostRowsBeingSkipped(t *testing.T) {
 	const times, later = "|2030-01-01T00:00:00|2030-01-01T00:00:00|", "2030-01-01T01:00:00|cpu=1,node=1\n"
 	for rows, warns := range map[string]bool{
 		"1.batch" + times + later + "1.0" + times + later:      false,
+		"1" + times + later + "1" + times + later:              false,
 		"2" + times + "soon|cpu=1\n3" + times + "soon|cpu=1\n": true,
 	} {
 		text, _ := evaluate(t, map[string]string{"jobs.csv": "JobID|Submit|Start|End|AllocTRES\n1" + times + later + rows}, "--nodes 1:cpu=8")

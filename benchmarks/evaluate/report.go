@@ -58,7 +58,7 @@ func newReport(file string, h *trace.History, all []*series, omitted []string) *
 	if !h.Began.IsZero() {
 		r.Extent += " from " + h.Began.Format(time.DateOnly)
 	}
-	skipped := -h.Steps
+	skipped := -h.Redundant
 	for _, c := range h.Skipped {
 		skipped += c.N
 	}
@@ -141,7 +141,11 @@ func list(names []string) string {
 }
 
 func (s *series) describeCluster() string {
-	return fmt.Sprintf("%s, %d GPUs, %d CPUs", gang.Plural(s.nodes, "node", "nodes"), s.gpus(), s.total.MilliCPU/1000)
+	text := fmt.Sprintf("%s, %d GPUs", gang.Plural(s.nodes, "node", "nodes"), s.gpus())
+	if s.total.MilliCPU > 0 { // Otherwise, the replay ignores CPUs.
+		text += fmt.Sprintf(", %d CPUs", s.total.MilliCPU/1000)
+	}
+	return text
 }
 
 func (r *report) addWorse(prefix string, groups ...group) {

@@ -58,10 +58,17 @@ func (s *site) gpuName() string {
 	return defaultGPU
 }
 
-// allNotes returns the notes, and names the kinds of GPUs that jobs cannot use.
+// allNotes returns the notes, and names the kinds of GPUs that jobs cannot use, and the quotas for resources that no node has.
 func (s *site) allNotes() []string {
-	notes, used := slices.Clone(s.notes), s.gpuName()
-	for _, a := range s.total().Extra {
+	notes, used, total := slices.Clone(s.notes), s.gpuName(), s.total()
+	for i := range s.queues {
+		for _, a := range quotasOf(&s.queues[i]) {
+			if !resource.HasFlavor(a.Name) && total.Get(a.Name) == 0 {
+				notes = append(notes, fmt.Sprintf("the amounts of %s in queue %s, because no node has that resource", a.Name, s.queues[i].Name))
+			}
+		}
+	}
+	for _, a := range total.Extra {
 		if resource.IsGPU(a.Name) && a.Name != used {
 			notes = append(notes, "the resource "+a.Name+", because all jobs request "+used)
 		}
@@ -234,12 +241,16 @@ func ignoredSettings(q *queue.Spec) (names []string) {
 	if q.IdleGPUTimeout != nil {
 		names = append(names, "the timeout for idle GPUs")
 	}
-	for _, a := range slices.Concat(q.Capability, q.Deserved, q.Guarantee.Extra) {
+	for _, a := range quotasOf(q) {
 		if resource.HasFlavor(a.Name) {
 			names = append(names, "the amounts of "+a.Name)
 		}
 	}
 	return names
+}
+
+func quotasOf(q *queue.Spec) []resource.Amount {
+	return slices.Concat(q.Capability, q.Deserved, q.Guarantee.Extra)
 }
 
 // unknownFields describes the unknown fields in the spec of a Queue, or returns "". No API server checks a file for a comparison.

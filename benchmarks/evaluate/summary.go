@@ -155,7 +155,7 @@ func (u usage) in(s *series) utilization {
 
 // formatWait formats a duration with two or three significant digits.
 func formatWait(d time.Duration) string {
-	unit, name := unitFor(d)
+	unit, name := unitFor(d.Round(time.Second))
 	if value := float64(d) / float64(unit); value >= .05 && value < 10 {
 		return fmt.Sprintf("%.1f %s", value, name)
 	}

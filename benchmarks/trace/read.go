@@ -96,6 +96,7 @@ func (r *reader) readAll(rows iter.Seq2[row, error]) (records []record, err erro
 		switch i, isRepeated := known[next.key]; {
 		case !ok:
 		case isRepeated && next.key != "":
+			r.history.Redundant++
 			if r.history.Skipped.Add("another row has the same job", row.place); next.end.After(records[i].end) {
 				records[i] = next
 			}
@@ -202,7 +203,7 @@ func (r *reader) read(from row) (record, bool) {
 	case len(from.cells) > len(r.names) && !isBlank(from.cells[len(r.names):]):
 		r.skip("the row has more values than the header: quote values that contain the separator, or use another, such as |", "")
 	case strings.Contains(r.text(jobID), ".") && r.has(tres):
-		r.history.Steps++
+		r.history.Redundant++
 		r.skip("the row is a step of a job", "")
 	}
 	next := record{Job: Job{Queue: r.text(queue), User: r.text(user), Model: r.text(application)}}

@@ -46,8 +46,8 @@ type History struct {
 	IsCutOff bool
 	// Skipped counts the rows that gave no job, and Adjusted the jobs that differ from their rows.
 	Skipped, Adjusted Tally
-	// Steps counts the skipped rows of sacct that describe a part of a job, whose own row is read.
-	Steps int
+	// Redundant counts the skipped rows whose job is read from another row, such as the steps of a job in sacct.
+	Redundant int
 	// Unused lists the columns that were not read.
 	Unused []string
 }

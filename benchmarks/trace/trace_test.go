@@ -220,7 +220,7 @@ func TestTimesCanBeCompactOrNameTheirZone(t *testing.T) {
 	want := time.Date(2030, 1, 31, 11, 2, 39, 0, time.UTC)
 	for _, text := range []string{
 		"20300131120239", "20300131T110239Z", "2030-01-31 12:02:39 CET", "2030-01-31 11:02:39 GMT", "Thu Jan 31 12:02:39 CET 2030",
-		"2030-01-31 11:02:39 +0000", `"Jan 31, 2030 @ 12:02:39.000"`,
+		"2030-01-31 11:02:39 +0000", `"Jan 31, 2030 @ 12:02:39.000"`, "2030-01-31 11:02:39 +0000 UTC", "2030-01-31 06:02:39 -0500 EST",
 	} {
 		if h := read(t, "submit,duration,gpus\n"+text+",60,1", Options{TimeZone: "Europe/Paris"}); !h.Began.Equal(want) {
 			t.Errorf("%s: got %s", text, h.Began)

@@ -140,7 +140,7 @@ var timeLayouts = func() (all []string) {
 	dates := []string{"2006-1-2", "2006/1/2", "2006.1.2", "2 Jan 2006", "2-Jan-2006", "2-Jan-06", "Jan 2, 2006", "January 2, 2006"}
 	for _, date := range dates {
 		for _, clock := range []string{"T15:04:05", " 15:04:05", "T15:04", " 15:04", " 3:04:05 PM", " 3:04 PM"} {
-			for _, zone := range []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " MST"} {
+			for _, zone := range []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " MST", " -0700 MST"} {
 				all = append(all, date+clock+zone)
 			}
 		}
@@ -183,9 +183,10 @@ func (c *clock) parse(h *header, text string) (time.Time, error) {
 		if i >= 0 {
 			layout = timeLayouts[i]
 		}
-		if t, err := time.ParseInLocation(layout, text, c.zone); err == nil && !c.hasUnknownZone(t) {
+		hasOffset := strings.Contains(layout, "07")
+		if t, err := time.ParseInLocation(layout, text, c.zone); err == nil && (hasOffset || !c.hasUnknownZone(t)) {
 			c.layout = layout
-			hasZone := strings.Contains(layout, "07") || strings.Contains(layout, "MST")
+			hasZone := hasOffset || strings.Contains(layout, "MST")
 			if earlier := t.Add(-time.Hour); !hasZone && earlier.Hour() == t.Hour() { // See notBefore.
 				t = earlier
 			}
