@@ -75,6 +75,9 @@ func TestMembersCostOneWriteEach(t *testing.T) {
 	if byMuster > 4 {
 		t.Errorf("%d events for one gang", byMuster)
 	}
+	if s.metric(`muster_scheduler_start_estimates_total{outcome="late"}`) == "" {
+		t.Error("an outcome that has not occurred has no series")
+	}
 	if got := s.metric(`muster_scheduler_gangs{phase="Started"}`); got != "1" {
 		t.Errorf("%q gangs have started", got)
 	}

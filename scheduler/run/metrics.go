@@ -11,6 +11,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/estimate"
 )
 
 const namespace = "muster_scheduler"
@@ -78,6 +79,9 @@ func collectors() []prometheus.Collector {
 var register = sync.OnceFunc(func() {
 	for _, c := range collectors() {
 		legacyregistry.RawMustRegister(c)
+	}
+	for _, outcome := range []estimate.Outcome{estimate.Early, estimate.Within, estimate.Late} {
+		estimateOutcomes.WithLabelValues(string(outcome)) // PromQL's increase misses the first value of a new series.
 	}
 })
 
