@@ -20,7 +20,7 @@ func ClockAfter(at time.Time) string { return Clock(at.Add(time.Minute - 1)) }
 // LikelyStart formats a likely start with its range.
 func LikelyStart(l *explainv1.Likely) string {
 	if time.Until(l.At) < time.Minute { // The current minute would look like the past.
-		return "within a minute (" + LikelyRange(l) + ")"
+		return "soon (" + LikelyRange(l) + ")"
 	}
 	return Clock(l.At) + " (" + LikelyRange(l) + ")"
 }

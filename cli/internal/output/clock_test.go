@@ -11,7 +11,7 @@ import (
 func TestAnImminentStartDoesNotLookLikeThePast(t *testing.T) {
 	for in, isImminent := range map[time.Duration]bool{-time.Hour: true, 20 * time.Second: true, time.Hour: false} {
 		at := time.Now().Add(in)
-		if got := LikelyStart(&explainv1.Likely{At: at, Earliest: at, Latest: at}); strings.HasPrefix(got, "within a minute (") != isImminent {
+		if got := LikelyStart(&explainv1.Likely{At: at, Earliest: at, Latest: at}); strings.HasPrefix(got, "soon (") != isImminent {
 			t.Errorf("in %s: got %q", in, got)
 		}
 	}

@@ -70,7 +70,7 @@ func StoredFailure(o metav1.Object) LastFailure {
 
 // isRecent reports whether f happened within a period before now. Without a time, as in a status that is cached, nothing is recent.
 func (f LastFailure) isRecent(now time.Time, period time.Duration) bool {
-	return !now.IsZero() && now.Sub(f.At) <= period
+	return !now.IsZero() && now.Sub(f.At) < period
 }
 
 // ifFatalAt returns the finding for a workload that failed at the given time, or the zero Finding. A pod failure from much

@@ -58,7 +58,7 @@ type Finding struct {
 	Message string
 }
 
-// Status computes the status of the workload. It is a pure function, and reads only what Compact keeps.
+// Status computes the status of the workload. It is a pure function of the fields that Compact keeps.
 func (j *Job) Status(seen Observed) Status {
 	s := Status{State: j.Phase(), Queue: j.chargedQueue(&seen), Requests: j.requests, Pods: seen.withWarnings()}
 	s.Schedule, s.RunOf = j.Timing(seen.Now), j.RunOf
