@@ -17,6 +17,8 @@ const (
 // Run holds the runtime information of a gang that has capacity, or that would get it now.
 type Run struct {
 	Gang gang.ID
+	// Node is one of the gang's nodes. It is set only in an Outlook.
+	Node string
 	// Launched is the gang's start time, or zero if it started before this process. Start is the sequence number of
 	// that start.
 	Launched time.Time

@@ -145,3 +145,45 @@ func TestAJobLeavesItsShareOnlyOnTheNodesOfAnEarlierGang(t *testing.T) {
 		t.Fatalf("the job does not run in the idle pool\n%s", s.describe())
 	}
 }
+
+// Jobs with one core fill two nodes, and an earlier gang has the third. A gang needs that node and the two idle ones.
+func TestIdleNodesAreNotKeptFromManyTinyJobs(t *testing.T) {
+	for _, hasOwnPool := range []bool{false, true} {
+		s := newSteady(t.Fatalf)
+		s.nodes(5, 16, 0)
+		s.SetQueue(queue.Spec{Name: "a", Weight: 1, Backfill: true})
+		tiny := func(jobs int, runtime time.Duration, nodes ...string) (last *workload) {
+			for range jobs {
+				last = s.submit(workload{
+					name: fmt.Sprint("s", len(s.workloads)), queue: "a", minimum: 1, replicas: 1, shape: onNodes(one, nodes...),
+					runtime: runtime, undeclared: true,
+				})
+			}
+			return last
+		}
+		whole := func(name string, pods int, nodes ...string) *workload {
+			return s.submit(workload{
+				name: name, queue: "a", minimum: pods, replicas: pods, shape: onNodes(gangtest.Shape(16, 1), nodes...),
+				runtime: 10 * time.Hour, undeclared: true,
+			})
+		}
+		tiny(4, time.Hour)
+		s.run(2 * time.Hour)
+		tiny(32, 50*time.Minute, "n0", "n1")
+		whole("earlier", 1, "n2")
+		s.run(time.Minute)
+		var pool []string
+		if hasOwnPool { // The tiny jobs are in another pool, so they say nothing about this one.
+			pool = []string{"n2", "n3", "n4"}
+		}
+		large := whole("large", 3, pool...)
+		s.run(time.Minute)
+		later := tiny(1, time.Hour)
+		if s.run(time.Minute); (s.running(later) == 0) != hasOwnPool {
+			t.Fatalf("own pool %t: the later job has %d running pods\n%s", hasOwnPool, s.running(later), s.describe())
+		}
+		if s.run(11 * time.Hour); large.started.IsZero() {
+			t.Errorf("own pool %t: the gang has not started\n%s", hasOwnPool, s.describe())
+		}
+	}
+}

@@ -56,6 +56,9 @@ func (m *Machine) noteBackfilled(g, first *group) {
 // that start relies on the gang's predicted end.
 func (m *Machine) runBefore(g, first *group) booking.Run {
 	run := g.run()
+	if slots := m.book.Holding(run.Gang).Slots; len(slots) > 0 {
+		run.Node = slots[0].Node
+	}
 	if g.backfilled().before != "" && g.hasPassed(first) {
 		if h := m.holds.Of(first.decl.ID); h != nil && h.Known {
 			run.Runtime = g.backfilled().until.Sub(g.launched) - booking.Startup

@@ -73,7 +73,7 @@ func describeDeferredDrain(holds *admission.Table, id gang.ID) []string {
 	if h == nil || h.DrainsFrom.IsZero() {
 		return nil
 	}
-	return []string{"It needs the nodes of many jobs that declare no runtime. Draining those nodes leaves them idle for long, so later jobs " +
+	return []string{"It needs the capacity of many jobs that declare no runtime. Draining nodes leaves them idle for long, so later jobs " +
 		"of its queue can use them until " + window.FormatTime(h.DrainsFrom) + "."}
 }
 

@@ -1,6 +1,7 @@
 package estimate
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -162,7 +163,7 @@ func (f *future) start(w *waiter, j *admission.Job, d *admission.Decision) {
 	f.queues.Remove(id)
 	slots := make([]ledger.Slot, len(d.Shares))
 	for i, share := range d.Shares {
-		slots[i].Node = share.Node
+		slots[i].Node, run.Node = share.Node, cmp.Or(run.Node, share.Node)
 		f.place(id, &j.Request.Wants[share.Want].Shape, share)
 	}
 	f.holds.NoteStart(j.Queue, slots)

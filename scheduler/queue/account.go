@@ -109,5 +109,8 @@ func (t *Tree) IsIn(queue, above string) bool {
 // ChargedTo returns the queue that a gang is charged to, or the default queue if the gang has no charge yet.
 func (t *Tree) ChargedTo(id gang.ID) string { return cmp.Or(t.accounts[id].queue, Default) }
 
+// ChargeOf returns the amounts that a gang is charged.
+func (t *Tree) ChargeOf(id gang.ID) resource.Vector { return t.accounts[id].charge.All }
+
 // UserOf returns the user that a gang is charged to.
 func (t *Tree) UserOf(id gang.ID) string { return t.accounts[id].charge.User }
