@@ -173,7 +173,7 @@ func TestIdleNodesAreNotKeptFromManyTinyJobs(t *testing.T) {
 		whole("earlier", 1, "n2")
 		s.run(time.Minute)
 		var pool []string
-		if hasOwnPool { // The tiny jobs are in another pool, so they say nothing about this one.
+		if hasOwnPool { // The tiny jobs are in another pool, so they do not count.
 			pool = []string{"n2", "n3", "n4"}
 		}
 		large := whole("large", 3, pool...)
