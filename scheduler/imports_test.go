@@ -55,7 +55,7 @@ var rules = map[string]rule{
 	"plugin":     {knows: "resource numa gang cluster core internal/kube/deviceclaims internal/pod/podcharge", objects: true, framework: true},
 	"dryrun":     {knows: "gang preemption core", objects: true, framework: true},
 	"run": {
-		knows:   "ordered resource gang planner preemption queue core journal source effects hold plugin dryrun explain visibility api/v1alpha1 api/explain/v1 api/config/v1alpha1 internal/input/configflags internal/input/quantity internal/kube/outsideuser internal/version",
+		knows:   "ordered resource gang planner preemption queue estimate core journal source effects hold plugin dryrun explain visibility api/v1alpha1 api/explain/v1 api/config/v1alpha1 internal/input/configflags internal/input/quantity internal/kube/outsideuser internal/version",
 		objects: true, framework: true,
 	},
 
